@@ -499,6 +499,8 @@ func (n *Node) openAPI() error {
 		Installation: reporting.Installation{Policies: n.policies, Staff: n.staff, Backup: n.archive, Keys: n.keyRotator,
 			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})
 
+	n.kyc.Approvals.Settlers = n.settlers()
+	n.kyc.Approvals.UserName = n.staff.NameInRow
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.acceptsSpecimens(), AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,

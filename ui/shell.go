@@ -80,6 +80,7 @@ type Option struct {
 type MessagePage struct {
 	Trouble
 	Link, LinkText string // where to continue; optional
+	Secret         string // a key or link that is shown only here, and works after an approval
 }
 
 func (*MessagePage) template() string { return "notice" }

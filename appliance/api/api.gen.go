@@ -5073,6 +5073,17 @@ type Sessions struct {
 	Sessions []Session `json:"sessions"`
 }
 
+// SettledApproval defines model for SettledApproval.
+type SettledApproval struct {
+	Approved bool   `json:"approved"`
+	Id       string `json:"id"`
+	Kind     string `json:"kind"`
+
+	// Next What is left to do, if anything
+	Next  *string `json:"next,omitempty"`
+	Title string  `json:"title"`
+}
+
 // SetupRequest defines model for SetupRequest.
 type SetupRequest struct {
 	Code string `json:"code"`

@@ -1009,7 +1009,7 @@ paths:
     put:
       operationId: enableBackup
       x-client: EnableBackup
-      x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
+      x-four-eyes: for a new target or secret
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: backup.create
@@ -1036,6 +1036,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: disableBackup
+      x-four-eyes: always
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: backup.disable
@@ -1132,7 +1133,7 @@ paths:
       tags: [administration]
       summary: Approve a new target or recovery secret
       description: |
-        If a tenant has `changes.second_person`, enabling a backup at a new target or changing the secret is first
+        Enabling a backup at a new target or changing the secret is first
         refused (409), and recorded as a proposal. After this approval, the proposer repeats the request.
       responses:
         "200": {description: Approved, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
@@ -1165,7 +1166,7 @@ paths:
     put:
       operationId: changeBackupSecret
       x-client: {name: ChangeBackupSecret, args: [body.secret]}
-      x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
+      x-four-eyes: always
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: key.rotate
@@ -1802,6 +1803,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: createClient
+      x-four-eyes: if it decides or may vouch
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: client.create
@@ -1846,6 +1848,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: setTokenIssuer
+      x-four-eyes: always
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: tenant.change
@@ -1897,6 +1900,7 @@ paths:
       - {name: client, in: path, required: true, schema: {type: string, maxLength: 64}}
     post:
       operationId: rotateClientKey
+      x-four-eyes: for another client that decides or may vouch
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: client.rotate
@@ -2077,6 +2081,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: inviteUser
+      x-four-eyes: if the user decides or vouches
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: user.create
@@ -2137,6 +2142,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/UserID"}]
     put:
       operationId: changeUser
+      x-four-eyes: for a new role that decides or vouches
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: user.change
@@ -2218,6 +2224,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/UserID"}]
     post:
       operationId: resetUser
+      x-four-eyes: if the user decides or vouches
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: user.reset
@@ -2308,6 +2315,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: setProvider
+      x-four-eyes: unless only the client secret changes
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: tenant.change
@@ -2372,6 +2380,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: addWebhook
+      x-four-eyes: always
       x-roles: [tenant_admin]
       x-while: {suspended: false, locked: false}
       x-audit: webhook.change
@@ -2406,6 +2415,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     put:
       operationId: changeWebhook
+      x-four-eyes: always
       x-roles: [tenant_admin]
       x-while: {suspended: false, locked: false}
       x-audit: webhook.change
@@ -2683,6 +2693,52 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/approvals/{approval}:
+    parameters:
+      - {$ref: "#/components/parameters/Version"}
+      - {name: approval, in: path, required: true, schema: {type: string}, example: prp_06c2t0e6o1qk5f3b2a1s9d8f7g}
+    put:
+      operationId: approveProposal
+      x-roles: [platform_admin, tenant_admin, reviewer, compliance]
+      x-while: {suspended: true, locked: true}
+      x-audit: config.approve
+      x-client: ApproveProposal
+      x-handler: [own-body]
+      tags: [policy]
+      summary: Approve a proposal
+      description: |
+        It takes effect as the act of both people. You need the role that the act needs, and must not be its proposer.
+        A vote or a judgement can only be given in its case.
+      responses:
+        "200": {description: Approved, content: {application/json: {schema: {$ref: "#/components/schemas/SettledApproval"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: rejectProposal
+      x-roles: [platform_admin, tenant_admin, reviewer, compliance]
+      x-while: {suspended: true, locked: true}
+      x-audit: config.reject
+      x-client: RejectProposal
+      tags: [policy]
+      summary: Reject or withdraw a proposal
+      description: |
+        Nothing changes, and the proposal is gone.
+      responses:
+        "200": {description: Dropped, content: {application/json: {schema: {$ref: "#/components/schemas/SettledApproval"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/rules:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -2706,7 +2762,7 @@ paths:
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
       x-handler: [large-body]
-      x-four-eyes: if the setting `changes.second_person` is on
+      x-four-eyes: always
       x-audit: rules.activate
       tags: [policy]
       summary: Replace the tenant's decision rules
@@ -2714,8 +2770,8 @@ paths:
         A rule set is YAML or JSON, up to 190 KiB. It can extend the built-in set and contain
         test cases; `docs/reference/configuration.md` describes it. It must keep what a bank must always do.
 
-        The new version counts at once on all nodes. If the settings require a second
-        person (`changes.second_person`), it waits for approval. If it has mistakes, it is
+        The new version counts on all nodes once a second person has approved it; until then, the answer
+        is 409 `awaits-approval`. In a trial it counts at once. If it has mistakes, it is
         refused with all of them, and nothing changes.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
@@ -2776,7 +2832,7 @@ paths:
       operationId: undoRules
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
-      x-four-eyes: if the setting `changes.second_person` is on
+      x-four-eyes: always
       x-audit: rules.rollback
       tags: [policy]
       summary: Return to an earlier version
@@ -2857,7 +2913,7 @@ paths:
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
       x-handler: [large-body]
-      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, changes `proofs` or `reauthentication.imported_faces`, changes `layouts` while a card has a proof, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
+      x-four-eyes: always
       x-audit: config.activate
       tags: [policy]
       summary: Replace the tenant's settings
@@ -2865,8 +2921,8 @@ paths:
         The document is YAML or JSON, up to 190 KiB: thresholds as error rates, accepted
         documents, review policy and branding. `docs/reference/settings.md` describes it.
 
-        The new version counts at once on all nodes. If the settings require a second
-        person (`changes.second_person`), it waits for approval. If it has mistakes, it is
+        The new version counts on all nodes once a second person has approved it; until then, the answer
+        is 409 `awaits-approval`. In a trial it counts at once. If it has mistakes, it is
         refused with all of them, and nothing changes.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
@@ -2927,7 +2983,7 @@ paths:
       operationId: undoSettings
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
-      x-four-eyes: like a change of the settings
+      x-four-eyes: always
       x-audit: config.rollback
       tags: [policy]
       summary: Return to an earlier version
@@ -3683,6 +3739,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: eraseSubject
+      x-four-eyes: within the retention period, or if the person has a finding
       x-roles: [compliance]
       x-while: {suspended: true, locked: true}
       x-audit: subject.erase.restrict
@@ -3893,6 +3950,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     post:
       operationId: unlinkSubject
+      x-four-eyes: if the person has a finding
       x-roles: [compliance]
       x-while: {suspended: true, locked: true}
       x-audit: subject.unlink
@@ -4048,6 +4106,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: removeAttachment
+      x-four-eyes: always
       x-roles: [compliance]
       x-while: {suspended: false, locked: false}
       x-audit: session.attach
@@ -4090,6 +4149,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     put:
       operationId: setRelationship
+      x-four-eyes: for an end that is over a month ago
       x-roles: [operator, compliance]
       x-while: {suspended: true, locked: true}
       x-audit: subject.relationship
@@ -4540,6 +4600,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: setHold
+      x-four-eyes: if it shortens a hold
       x-roles: [compliance]
       x-while: {suspended: true, locked: true}
       x-audit: retention.hold.set
@@ -4570,6 +4631,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: clearHold
+      x-four-eyes: always
       x-roles: [compliance]
       x-while: {suspended: true, locked: true}
       x-audit: retention.hold.clear
@@ -4685,6 +4747,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: removeBlocked
+      x-four-eyes: always
       x-roles: [compliance]
       x-while: {suspended: true, locked: false}
       x-audit: blocklist.remove
@@ -4702,6 +4765,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/cases:
@@ -6798,6 +6862,15 @@ components:
       properties:
         approvals: {type: array, items: {$ref: "#/components/schemas/PendingApproval"}}
         next: {type: string, description: The cursor of the next page; absent on the last}
+    SettledApproval:
+      type: object
+      required: [id, kind, title, approved]
+      properties:
+        id: {type: string}
+        kind: {type: string}
+        title: {type: string}
+        approved: {type: boolean}
+        next: {type: string, description: "What is left to do, if anything"}
     PendingApproval:
       type: object
       required: [id, kind, title, proposed_at, own, may_approve, route]

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 )
 
@@ -35,7 +36,8 @@ type Tenant struct {
 	ID    string
 	Admin *Client
 
-	keys map[string]*Client
+	keys      map[string]*Client
+	colleague *Client // the second administrator, once there is one
 }
 
 // Response is an HTTP response whose body has been read.
@@ -308,8 +310,47 @@ func (n *Tenant) NewKey(t testing.TB, roles ...access.Role) *Client {
 		delete(request, "may_vouch")
 		a = n.Admin.DoWithRetry(t, "POST", "/v1/clients", JSON(request))
 	}
+	if a.Problem(t) == "awaits-approval" {
+		n.Approve(t, a)
+		return n.clientWithKey(t, a.Text(t, "secret"))
+	}
+
 	a.Want(t, 201)
-	return &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n.Admin.node}
+	made := &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n.Admin.node}
+	if n.colleague == nil && slices.Contains(roles, access.TenantAdmin) {
+		n.colleague = made
+	}
+	return made
+}
+
+// clientWithKey returns the tenant's newest client, whose key is given.
+func (n *Tenant) clientWithKey(t testing.TB, key string) *Client {
+	t.Helper()
+	var all api.Clients
+	n.Admin.Do(t, "GET", "/v1/clients?limit=200", nil).Want(t, 200).JSON(t, &all)
+	return &Client{Key: key, ID: all.Clients[len(all.Clients)-1].Id, node: n.Admin.node}
+}
+
+// Colleague returns the tenant's second administrator, and creates one if there is none. From then on, acts take two people.
+func (n *Tenant) Colleague(t testing.TB) *Client {
+	t.Helper()
+	if n.colleague == nil {
+		n.NewKey(t, access.TenantAdmin)
+	}
+	return n.colleague
+}
+
+// Approve lets the second administrator approve the proposal that a response names.
+func (n *Tenant) Approve(t testing.TB, a *Response) {
+	t.Helper()
+	n.Colleague(t).Approve(t, a)
+}
+
+// Approve approves the proposal that a response names.
+func (c *Client) Approve(t testing.TB, a *Response) {
+	t.Helper()
+	a.Want(t, http.StatusConflict)
+	c.Do(t, "PUT", "/v1/approvals/"+a.Text(t, "proposal"), nil).Want(t, 200)
 }
 
 // Leaf holds the fields of an audit log leaf that tests inspect.

@@ -497,6 +497,16 @@ func (c *Client) Approvals(ctx context.Context, cursor string, limit int) (*api.
 	return doJSON[api.PendingApprovals](ctx, c, request{method: http.MethodGet, path: []string{"v1", "approvals"}}.withQuery("cursor", queryValue(cursor)).withQuery("limit", queryValue(limit)))
 }
 
+// ApproveProposal calls PUT /v1/approvals/{approval}: Approve a proposal.
+func (c *Client) ApproveProposal(ctx context.Context, approval string) (*api.SettledApproval, error) {
+	return doJSON[api.SettledApproval](ctx, c, request{method: http.MethodPut, path: []string{"v1", "approvals", approval}})
+}
+
+// RejectProposal calls DELETE /v1/approvals/{approval}: Reject or withdraw a proposal.
+func (c *Client) RejectProposal(ctx context.Context, approval string) (*api.SettledApproval, error) {
+	return doJSON[api.SettledApproval](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "approvals", approval}})
+}
+
 // Sessions calls GET /v1/sessions: Sessions, oldest first.
 // A limit of 0 selects the node's default.
 func (c *Client) Sessions(ctx context.Context, cursor string, limit int) (*api.Sessions, error) {

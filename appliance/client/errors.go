@@ -36,7 +36,9 @@ type Problem struct {
 	Next        string // what to do
 	RequestID   string // appears in the audit log
 	RetryAfter  time.Duration
-	Mistakes    []api.Mistake // errors in the submitted document
+	// Proposal is the id of what awaits a second person, and Secret is the key or link that works once that is approved.
+	Proposal, Secret string
+	Mistakes         []api.Mistake // errors in the submitted document
 }
 
 func (p *Problem) Error() string {
@@ -116,4 +118,14 @@ func explainFailover(last error, failed map[string]error) error {
 		return &rewordedError{last, fmt.Sprintf("no answer from %s: %v", hosts, last)}
 	}
 	return &rewordedError{last, fmt.Sprintf("%s; %s cannot be reached", answer, hosts)}
+}
+
+// Awaiting returns the problem in err if the act was only proposed, and takes effect with a second person's approval. Otherwise
+// it returns nil.
+func Awaiting(err error) *Problem {
+	var p *Problem
+	if errors.As(err, &p) && p.Proposal != "" {
+		return p
+	}
+	return nil
 }

@@ -190,6 +190,7 @@ func parseProblem(resp *http.Response) error {
 		p.Mistakes = *doc.Mistakes
 	}
 	p.Field, p.Limit, p.Next = text(doc.Field), text(doc.Limit), text(doc.Next)
+	p.Proposal, p.Secret = text(doc.Proposal), text(doc.Secret)
 	if id := text(doc.RequestId); id != "" {
 		p.RequestID = id
 	}

@@ -43,7 +43,6 @@ const (
 
 	CommandFault       Kind = "command_fault"
 	TaskParked         Kind = "task_parked"
-	ApproversRelated   Kind = "approvers_related"
 	EmergencyAccess    Kind = "emergency_access"
 	RescreeningStalled Kind = "rescreening_stalled"
 	RescreeningPaused  Kind = "rescreening_paused"
@@ -88,7 +87,7 @@ func Kinds() []Kind {
 		StandbyLate, FenceInvalid, RolledBack,
 		TierFailing, QueueLong, VerificationStuck, WebhookFilling,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
-		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
+		CommandFault, TaskParked, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable, JobOverdue}
 }
 
@@ -194,9 +193,6 @@ func (k Kind) Description() string {
 			"a recently revoked signer is still trusted."
 	case EmergencyAccess:
 		return "Within the last week, an administrator's credential was issued on a server, with the shares or the recovery secret."
-	case ApproversRelated:
-		return "Within the last day, a four-eyes approval was given by two new credentials that the same person created. That is normal for a new " +
-			"team, but one person could hold both."
 	case TierFailing:
 		return "The storage tier has a problem. Old pictures stay on the nodes, or those in the tier have one copy less than they should."
 	case BackupKeepsKeys:
@@ -324,9 +320,6 @@ func (k Kind) Advice() string {
 		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
 	case EmergencyAccess:
 		return "Confirm that it was agreed: the event client.emergency names the credential. If not, run 'gatehouse client revoke', and replace that secret."
-	case ApproversRelated:
-		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
-			"pairs in its settings. If one person holds both, run 'gatehouse client revoke'."
 	case WebhookFilling:
 		return "Have the tenant repair the receiver ('gatehouse webhook test WEBHOOK' prints the cause), and then run 'gatehouse webhook resend'."
 	case TierFailing:

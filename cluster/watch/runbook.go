@@ -38,8 +38,6 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-request-is-refused-as-a-defect"
 	case EmergencyAccess:
 		return "docs/runbook.md#an-administrators-credential-is-lost"
-	case ApproversRelated:
-		return "docs/runbook.md#two-approvers-have-the-same-creator"
 	case RescreeningStalled:
 		return "docs/runbook.md#rescreening-is-stalled"
 	case JobOverdue:

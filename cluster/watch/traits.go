@@ -6,7 +6,7 @@ func (k Kind) IsClusterWide() bool {
 	case ZoneMajority, SlowLink, Copied, ErasureLate, ClockBehind, ClockUnconfirmed,
 		BackupLate, BackupNotDrilled, BackupKeepsKeys, StandbyLate, FenceInvalid, RolledBack,
 		ListStale, ListOutdated, TrustStale, RescreeningStalled, RescreeningPaused,
-		CommandFault, TaskParked, ApproversRelated, EmergencyAccess,
+		CommandFault, TaskParked, EmergencyAccess,
 		CanaryRolledBack, RecomputationStalled, WebhookFilling:
 		return true
 	}
@@ -17,7 +17,7 @@ func (k Kind) IsClusterWide() bool {
 // the event, usually by its time. Several events are separated by "; ".
 func (k Kind) IsPast() bool {
 	switch k {
-	case Copied, CommandFault, ApproversRelated, EmergencyAccess, CanaryRolledBack, StateRepaired:
+	case Copied, CommandFault, EmergencyAccess, CanaryRolledBack, StateRepaired:
 		return true
 	}
 	return false

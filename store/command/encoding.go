@@ -96,6 +96,18 @@ func Decode(b []byte) (*Command, proto.Message, error) {
 	return c, payload, nil
 }
 
+// PayloadOf returns the payload of a command that the state has stored. Errors: ErrUnknown, ErrCorrupt.
+func PayloadOf(c *Command) (proto.Message, error) {
+	payload := newPayload(c.GetType())
+	if payload == nil {
+		return nil, fmt.Errorf("%w: type %d", ErrUnknown, c.GetType())
+	}
+	if err := proto.Unmarshal(c.Payload, payload); err != nil {
+		return nil, fmt.Errorf("%w: %v: %v", ErrCorrupt, c.Type, err)
+	}
+	return payload, nil
+}
+
 // hasUnknownFields reports whether m or a nested message has a field that this release does not know.
 // Ignoring such a field would fork the state.
 func hasUnknownFields(m protoreflect.Message) (found bool) {

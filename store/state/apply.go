@@ -75,7 +75,10 @@ func (a *applier) run(payload proto.Message) error {
 	if err := a.checkTenantStatus(); err != nil {
 		return err
 	}
-	if err := a.dispatchOrHold(func() error { return a.dispatch(payload) }); err != nil {
+	if err := a.dispatchOrHold(payload); err != nil {
+		return err
+	}
+	if err := a.noteSecondAdmins(); err != nil {
 		return err
 	}
 	if err := a.recordEvents(a.Events); err != nil {

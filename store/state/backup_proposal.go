@@ -12,9 +12,8 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// Whoever has a backup and its recovery secret can read the data of all tenants. So if any tenant requires a second
-// person for its changes, a new target or secret needs one too. The approval comes first and the change after it,
-// because preparing a backup already writes keys to the target.
+// Whoever has a backup and its recovery secret can read the data of all tenants, so a new target or secret takes two people.
+// The approval comes first and the change after it, because preparing a backup already writes keys to the target.
 
 // sinceBackupProposals is the version from which a change of the backup can need four eyes.
 const sinceBackupProposals = 6
@@ -95,12 +94,15 @@ func IsSameBackupChange(b, change *command.BackupProposal) bool {
 	return b != nil && b.By.GetId() == change.By.GetId() && b.Target == change.Target && b.Keys == change.Keys && bytes.Equal(b.Receiver, change.Receiver)
 }
 
-// BackupNeedsApproval reports whether a tenant with real customers requires a second person for its changes.
+// BackupNeedsApproval reports whether a new target or recovery secret needs a second person.
 func (v *View) BackupNeedsApproval() (bool, error) { return backupNeedsApproval(v) }
 
 func backupNeedsApproval(r db.Scanner) (needed bool, err error) {
 	if rule.IsLegacy(r, sinceBackupProposals) {
 		return false, nil
+	}
+	if hasSafeDefaults(r) {
+		return backupTakesTwo(r)
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		t, err1 := db.Load[command.Tenant](r, table.Tenants, k)
@@ -110,6 +112,21 @@ func backupNeedsApproval(r db.Scanner) (needed bool, err error) {
 		return err == nil && !needed
 	})
 	return needed, err
+}
+
+// backupTakesTwo spares only the first backup of a cluster without real people, and those of its only administrator.
+func backupTakesTwo(r db.Scanner) (bool, error) {
+	hasBackup := r.Get(table.Meta, table.MetaBackup) != nil
+	for _, tenant := range liveTenantIDs(r) {
+		if !takesTwo(r, tenant) {
+			continue
+		}
+		t, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
+		if err != nil || hasBackup || t.LiveSinceNs != 0 {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // BackupProposal returns the proposed change of the backup that has not lapsed at time ns, or nil.

@@ -73,11 +73,7 @@ func (a *applier) dateRecoverySecret(next *command.Backup, before Backups) {
 
 // CoolingOff returns how long a tenant's credentials stay tied to their issuers.
 func (v *View) CoolingOff(tenant string) (time.Duration, error) {
-	s, err := db.LoadOptional[command.Standing](v, table.PolicyStatuses, table.Key(tenant, Settings))
-	if err != nil {
-		return 0, err
-	}
-	p, err := db.LoadOptional[command.Policy](v, table.Policies, policyKey(tenant, Settings, s.GetNumber()))
+	p, err := fourEyesSettings(v, tenant)
 	return coolingOffPeriod(p), err
 }
 

@@ -63,6 +63,10 @@ func (a *applier) setTime(ns int64) {
 // approvesReset reports whether another person's proposal waits, and is about the same clocks. Its age is measured by
 // those clocks, because the state's time stands still while it is ahead.
 func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, error) {
+	if isFree(a, p.Home) {
+		c.Proposal = &command.Proposal{By: a.Actor}
+		return true, nil
+	}
 	age := time.Duration(p.ToNs - c.Proposed.GetToNs())
 	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposedTimeReset.Spec().TTL {
 		return false, nil

@@ -114,11 +114,13 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 		err = a.approveCustomerImport(m)
 	case p.Step == StepProposeUndo && m.State == ImportApproved && awaited == nil:
 		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
-	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
-		m.State, err = ImportUndoing, a.requireFourEyes(ProposedImportUndo, awaited)
-		if m.Fraud > 0 {
-			m.UndoApprovedBy = a.Actor
+		if isFree(a, a.Tenant) {
+			err = a.approveImportUndo(m)
 		}
+	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
+		err = a.approveImportUndo(m)
+	case isFree(a, a.Tenant) && hasTakenEffect(m, p.Step):
+		a.Events = nil // no change, so no audit event
 	case p.Step == StepContinueUndo && m.State == ImportUndoing:
 		err = a.continueUndo(m)
 	default:
@@ -128,6 +130,22 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 		return err
 	}
 	return a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m)
+}
+
+func (a *applier) approveImportUndo(m *command.CustomerImport) error {
+	m.State = ImportUndoing
+	if m.Fraud > 0 {
+		m.UndoApprovedBy = a.Actor
+	}
+	return a.requireFourEyes(ProposedImportUndo, m.Undo)
+}
+
+// hasTakenEffect reports whether step approves what is approved.
+func hasTakenEffect(m *command.CustomerImport, step string) bool {
+	if step == StepApprove {
+		return m.State == ImportApproved
+	}
+	return step == StepApproveUndo && (m.State == ImportUndoing || m.State == ImportUndone)
 }
 
 // proposeCustomerImport stores a new import. Only pictures can plant a face, and only fraud accuses anybody, so one without
@@ -161,7 +179,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 		State:      ImportProposed,
 		Proposal:   &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()},
 	}
-	if m.Pictures == 0 && m.Fraud == 0 {
+	if (m.Pictures == 0 && m.Fraud == 0) || isFree(a, a.Tenant) {
 		m.State = ImportApproved
 	}
 	describeImport(a.Events[0], m)

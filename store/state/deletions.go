@@ -36,6 +36,8 @@ func (a *applier) stepDeletion(object, step string) error {
 	case step == StepPropose:
 		t.Deletions = append(t.Deletions, &command.Deletion{Object: object, Proposal: &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}})
 		return a.Store(table.Tenants, table.Key(a.Tenant), t)
+	case d == nil && step == StepApprove && isFree(a, a.Tenant): // it needs no proposal
+		return nil
 	case d == nil:
 		return rule.Refuse(NoChange)
 	case step == StepApprove:
@@ -87,6 +89,9 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 		return rule.Refuse(NoUser)
 	case u.DisabledNs == 0 || u.Revision != p.Revision:
 		return rule.Refuse(UserChanged)
+	}
+	if p.Step == StepPropose && isFree(a, a.Tenant) {
+		p.Step = StepApprove
 	}
 	if err := a.stepDeletion(u.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err

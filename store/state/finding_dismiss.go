@@ -72,7 +72,9 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 			return err
 		}
 		if !isProposed {
-			return a.proposeDismissal(s, f, step)
+			if err := a.proposeDismissal(s, f, step); err != nil || !isFree(a, s.Tenant) {
+				return err
+			}
 		}
 		if err := a.stepDeletion(dismissalPrefix+s.Id, StepApprove); err != nil {
 			return err

@@ -42,6 +42,7 @@ func (g *generator) moves(n int) {
 		{8, g.verification}, {6, g.sessionStep}, {8, g.caseMove}, {3, g.listMove}, {3, g.judgeMove}, {7, g.rescreen}, {4, g.holdMove}, {2, g.erasure},
 		{1, g.connectorMove},
 		{1, g.tariffMove},
+		{1, g.proposalMove},
 		{1, g.suspensionMove},
 		{1, g.tokenMove},
 		{1, g.standbyMove},

@@ -145,7 +145,9 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 	if p.BudgetNs != 0 {
 		rule.AddFact(a.Events[0], "p95_budget", time.Duration(p.BudgetNs).String())
 	}
-	if pending == nil || pending.By.GetId() == a.Actor.GetId() {
+	if isFree(a, p.Tenant) {
+		pending = &command.ModelProposal{By: a.Actor, AtNs: a.MonotonicTime()}
+	} else if pending == nil || pending.By.GetId() == a.Actor.GetId() {
 		m.Proposal = &command.ModelProposal{Step: p.Step, Percent: p.Percent, BudgetNs: p.BudgetNs, By: a.Actor, AtNs: a.ProposedAtNs, Tenant: p.Tenant}
 		a.setModelEvent(audit.ModelPropose, m.Other)
 		rule.AddFact(a.Events[0], "step", p.Step)
@@ -173,8 +175,8 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 // requireFourEyesIn is requireFourEyes for a cluster-wide command. The credentials of platform administrators, and
 // the settings that say when they count as independent, belong to a tenant.
 func (a *applier) requireFourEyesIn(kind ProposalKind, tenant string, p *command.Proposal) error {
+	defer func(own string) { a.Tenant = own }(a.Tenant)
 	a.Tenant = tenant
-	defer func() { a.Tenant = "" }()
 	return a.requireFourEyes(kind, p)
 }
 

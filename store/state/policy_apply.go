@@ -90,6 +90,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 	}
 	// Only the proposer can compare the layouts, which are sealed. The revision ties its answer to the active version.
 	two = two || (p.ChangesProofLayouts && !rule.IsLegacy(a, sinceProofLayouts))
+	two = (two || takesTwo(a, a.Tenant)) && !isFree(a, a.Tenant)
 	acts := actionsForKind(p.Kind)
 	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
 		u.Replaced, u.ReplacedBy = true, next.Number
@@ -98,6 +99,9 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		s.Waiting = next
 		a.recordUnpublished(s, p.Policy != nil)
 		a.setPolicyEvent(p.Kind, acts.propose, next)
+		if takesTwo(a, a.Tenant) {
+			a.answerWithProposal(PolicyProposalID(a.Tenant, p.Kind, next))
+		}
 	} else {
 		a.activatePolicy(s, next, nil)
 		a.setPolicyEvent(p.Kind, acts.actionFor(next), next)
@@ -116,6 +120,11 @@ func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
 		s.Unpublished = append(s.Unpublished, &command.Unpublished{Change: w.Change, Number: w.Number})
 		s.Unpublished = s.Unpublished[max(0, len(s.Unpublished)-maxUnpublished):]
 	}
+}
+
+// PolicyProposalID returns the id of a pending change of a tenant's rules or settings.
+func PolicyProposalID(tenant, kind string, waiting *command.Proposal) string {
+	return Pending{Kind: policyProposalKind(kind), Home: tenant, Object: strconv.FormatUint(waiting.Change, 10), Proposal: waiting}.id()
 }
 
 // FindUnpublished returns what became of a proposed change, or nil if its version was active at some time or the

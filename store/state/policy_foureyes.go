@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/store/command"
@@ -30,13 +28,10 @@ const (
 	// by other credentials. If the issuer created those credentials for the purpose, they still lead back to
 	// it.
 	maxIssuers = 16
-	// sameCreatorAlarmPeriod is how long an approval by credentials with one creator raises the alarm.
-	sameCreatorAlarmPeriod = 24 * time.Hour
 )
 
 // requireFourEyes refuses the command unless its actor is a valid second approver for a pending proposal. If the
-// check passes although proposer and approver have a common creator, that is recorded in the command's event and
-// in the tenant's row, to raise an alarm.
+// check passes although proposer and approver have a common creator, that is recorded in the command's event.
 func (a *applier) requireFourEyes(kind ProposalKind, p *command.Proposal) error {
 	if why, err := lapseOf(a, kind, a.Tenant, p, a.MonotonicTime()); err != nil || why != "" {
 		return cmp.Or(err, rule.Refuse(ProposalLapsed))
@@ -51,6 +46,9 @@ func (a *applier) requireSecondPerson(kind ProposalKind, proposals ...*command.P
 		return err
 	}
 	rule.AddFact(a.Events[0], "same_creator", creator)
+	if hasSafeDefaults(a) {
+		return nil
+	}
 	t, err := a.LoadTenant()
 	if err != nil {
 		return err
@@ -66,6 +64,9 @@ func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal
 }
 
 func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Proposal, ns int64) (creator string, err error) {
+	if !kind.countsInTrials() && isFree(a, a.Tenant) {
+		return "", nil
+	}
 	actor := a.Actor.GetId()
 	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
 		return "", rule.Refuse(kind.Spec().ownApproval)
@@ -73,11 +74,11 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 	if len(proposals) == 0 || rule.IsLegacy(a, sinceFourEyes) {
 		return "", nil
 	}
-	settings, err := a.activeSettings()
+	settings, err := fourEyesSettings(a, a.Tenant)
 	if err != nil {
 		return "", err
 	}
-	createdNs, _, err := a.loadCredentialHistory(actor)
+	createdNs, issuers, err := a.loadCredentialHistory(actor)
 	if err != nil {
 		return "", err
 	}
@@ -86,6 +87,7 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 	if err != nil {
 		return "", err
 	}
+	isApproved := hasSafeDefaults(a) && len(issuers) == 0 && ours[0] != emergencyPerson
 	for _, p := range proposals {
 		theirs, alsoUnproven, err := a.personsBehind(p.By.GetId(), since)
 		switch {
@@ -93,7 +95,7 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 			return "", err
 		case ours[0] == theirs[0]:
 			return "", rule.Refuse(kind.Spec().ownApproval)
-		case createdNs > p.AtNs:
+		case createdNs > p.AtNs && !isApproved:
 			return "", rule.Refuse(ApproverTooNew)
 		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven != alsoUnproven:
 			return "", rule.Refuse(ApproverRelated)
@@ -135,6 +137,19 @@ func (v *View) CheckApproverOf(p Pending, id string, nowNs int64) (Refusal, erro
 		return r.Code, nil
 	}
 	return "", err
+}
+
+// fourEyesSettings returns the settings that can make the check stricter, or nil. From sinceSafeDefaults there are none, because
+// no credential that decides comes from one person.
+func fourEyesSettings(r db.Reader, tenant string) (*command.Policy, error) {
+	if hasSafeDefaults(r) {
+		return nil, nil
+	}
+	s, err := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(tenant, Settings))
+	if err != nil || s.GetNumber() == 0 {
+		return nil, err
+	}
+	return db.Load[command.Policy](r, table.Policies, policyKey(tenant, Settings, s.Number))
 }
 
 // coolingOffPeriod returns how long a credential stays tied to its issuer. settings may be nil.
@@ -182,9 +197,13 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 	return u.GetCreatedNs(), u.GetIssuers(), err
 }
 
-// actorAsIssuer returns the actor as the issuer of a credential, or nil if none is to be recorded.
-func (a *applier) actorAsIssuer() *command.Issuer {
-	if t := a.Actor.GetType(); (t != "client" && t != "user") || rule.IsLegacy(a, sinceFourEyes) {
+// actorAsIssuer returns the actor as the issuer of a credential with these roles, or nil if none is to be recorded. What two people
+// have approved needs no cooling-off, and neither does the second administrator, whom nobody could approve.
+func (a *applier) actorAsIssuer(roles ...string) *command.Issuer {
+	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approver != nil || isFree(a, a.Tenant) {
+		return nil
+	}
+	if isLive(a, a.Tenant) && !takesTwo(a, a.Tenant) && slices.Contains(roles, TenantAdmin) {
 		return nil
 	}
 	return &command.Issuer{Id: a.Actor.Id, AtNs: a.MonotonicTime()}
@@ -194,7 +213,7 @@ func (a *applier) actorAsIssuer() *command.Issuer {
 // adds whoever gains access by this change. A change of roles gives nobody access to the account.
 func (a *applier) recordIssuers(old, u *command.User) error {
 	u.Issuers = old.GetIssuers()
-	by := a.actorAsIssuer()
+	by := a.actorAsIssuer(u.Roles...)
 	switch {
 	case by == nil:
 		return nil
@@ -222,18 +241,4 @@ func (a *applier) recordIssuers(old, u *command.User) error {
 func appendIssuer(all []*command.Issuer, by *command.Issuer) []*command.Issuer {
 	all = append(slices.DeleteFunc(all, func(o *command.Issuer) bool { return o.Id == by.Id }), by)
 	return all[max(0, len(all)-maxIssuers):]
-}
-
-// DescribeSameCreatorApprovals lists the four-eyes approvals of the day before time ns in which both
-// credentials were recently created by the same issuer. It returns "" if there are none. It names only
-// tenants and times, and ignores test tenants.
-func (v *View) DescribeSameCreatorApprovals(ns int64) (string, error) {
-	all, err := v.Tenants()
-	var found []string
-	for _, t := range all {
-		if t.Test == "" && t.SameCreatorNs != 0 && ns-t.SameCreatorNs < int64(sameCreatorAlarmPeriod) {
-			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.SameCreatorNs).UTC().Format(time.RFC3339)))
-		}
-	}
-	return strings.Join(found, "; "), err
 }

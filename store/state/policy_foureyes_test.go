@@ -38,13 +38,14 @@ func (w *world) fourEyesSettings(hours uint32, refuse bool, without ...string) *
 		CoolingOffHours: hours, RefuseSameCreator: refuse, Without: without}})
 }
 
-func (w *world) relatedApprovals() (detail string) {
+// hasRelatedApproval reports whether the tenant's row notes an approval by two credentials with one creator.
+func (w *world) hasRelatedApproval() (has bool) {
 	w.view(func(v *state.View) {
-		var err error
-		detail, err = v.DescribeSameCreatorApprovals(w.now)
+		row, err := v.Tenant("ten_a")
 		must(w.t, err)
+		has = row.SameCreatorNs != 0
 	})
-	return detail
+	return has
 }
 
 // importLosing imports a version that weakens lost entries of the active one, and returns whether
@@ -176,11 +177,8 @@ func TestFourEyes(t *testing.T) {
 					t.Fatalf("refusal %q, want %q", a.Refusal, c.want)
 				}
 				leaf := string(w.leaf(a.Log, a.Seq))
-				if strings.Contains(leaf, `"same_creator":"cli_x"`) != c.marked || strings.Contains(w.relatedApprovals(), "ten_a") != c.marked {
-					t.Errorf("event %s, alarm %q; want marked: %v", leaf, w.relatedApprovals(), c.marked)
-				}
-				if later(w, 24); w.relatedApprovals() != "" {
-					t.Error("the alarm outlasts a day")
+				if strings.Contains(leaf, `"same_creator":"cli_x"`) != c.marked || w.hasRelatedApproval() != c.marked {
+					t.Errorf("event %s, noted %v; want marked: %v", leaf, w.hasRelatedApproval(), c.marked)
 				}
 				w.sound()
 			})

@@ -125,6 +125,14 @@ func (a *applier) dropLapsedProposals() error {
 		return err
 	}
 
+	for _, tenant := range liveTenantIDs(a) {
+		held, err := heldProposals(a, tenant)
+		if err != nil {
+			return err
+		}
+		ofTenants = append(ofTenants, held...)
+	}
+
 	for _, p := range ofTenants {
 		if err := a.dropIfLapsed(p, p.Home); err != nil {
 			return err

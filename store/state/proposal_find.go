@@ -337,6 +337,10 @@ func pendingTimeReset(r db.Scanner, tenant string) ([]Pending, error) {
 		Home:     tenant,
 		Row:      clock,
 		SinceNs:  clock.Proposed.GetToNs(),
+		drop: func(a *applier) error {
+			clock.Proposal, clock.Proposed = nil, nil
+			return a.Store(table.Meta, table.MetaClock, clock)
+		},
 		isOver: func(nowNs int64) (bool, error) {
 			if nowNs < clock.Proposal.AtNs { // the state's time stands still, so lapseOf sees no age
 				return nowNs-clock.Proposed.GetToNs() >= int64(ProposedTimeReset.Spec().TTL), nil

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"errors"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -19,121 +21,159 @@ import (
 // MaxProposals limits the open proposals of a tenant, because each TICK reads them all.
 const MaxProposals = 500
 
-// heldError ends a rule whose command must wait for a second person.
+// heldError says that a command must wait for a second person.
 type heldError struct {
-	kind   ProposalKind
-	object string
+	act
+	home string
 }
 
 func (heldError) Error() string { return "the command awaits a second person" }
 
+// dispatchOrHold runs the command's rule. If the command takes a second person, the rule only tries it, and the command is
+// stored in place of its effects.
+func (a *applier) dispatchOrHold(payload proto.Message) error {
+	if !isPerson(a.Actor) || !hasSafeDefaults(a) {
+		return a.dispatch(payload)
+	}
+
+	undo := a.savepoint()
+	var held heldError
+	verdict := a.requireApprovalOf(payload)
+	if verdict != nil && !errors.As(verdict, &held) {
+		return verdict
+	}
+	events := a.Events
+	if verdict != nil { // the rule may write to them
+		events = proto.CloneOf(&command.Command{Events: events}).Events
+	}
+
+	err := a.dispatch(payload)
+	if err == nil && len(a.Events) > 0 { // a command without events has changed nothing
+		err = verdict
+	}
+	if !errors.As(err, &held) {
+		return err
+	}
+
+	undo()
+	return a.hold(held, events)
+}
+
+func (a *applier) requireApprovalOf(payload proto.Message) error {
+	what, err := a.classify(payload)
+	if err != nil || what.kind == 0 {
+		return err
+	}
+	return a.requireApproval(what.kind, what.object)
+}
+
 // requireApproval returns nil if the command may take effect: because it takes only one person in this tenant, or
-// because another person has proposed the same. A rule calls it after its checks and before its effects.
+// because another person has proposed the same. A rule that classify does not cover calls it before its effects.
 func (a *applier) requireApproval(kind ProposalKind, object string) error {
-	if !isPerson(a.Actor) || !takesTwo(a, a.Tenant) {
+	if !isPerson(a.Actor) {
+		return nil
+	}
+	home := a.homeOfActor()
+	if !takesTwo(a, home) {
 		return nil
 	}
 
-	open, err := a.proposalOfSameCommand(kind, object)
+	held := heldError{act{kind, object}, home}
+	open, err := a.proposalOfSameCommand(held)
 	if err != nil {
 		return err
 	}
 	if open == nil || open.By.GetId() == a.Actor.Id {
-		return heldError{kind, object}
+		return held
 	}
 
-	if err := a.requireFourEyes(kind, proposalOf(open)); err != nil {
+	if err := a.requireFourEyesIn(kind, home, proposalOf(open)); err != nil {
 		return err
 	}
 	a.approver = a.Actor
 	rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
-	a.Del(table.Proposals, proposalKey(a.Tenant, kind, object))
+	a.Del(table.Proposals, proposalKey(home, kind, object))
 	return nil
 }
 
+// homeOfActor returns the tenant of the actor's credential, which a command of the cluster does not name.
+func (a *applier) homeOfActor() string {
+	if a.Tenant != "" {
+		return a.Tenant
+	}
+	for _, tenant := range liveTenantIDs(a) {
+		key := table.Key(tenant, a.Actor.GetId())
+		if a.Get(table.Clients, key) != nil || a.Get(table.Users, key) != nil {
+			return tenant
+		}
+	}
+	return ""
+}
+
 // proposalOfSameCommand returns the open proposal that holds the command that is being applied, or nil.
-func (a *applier) proposalOfSameCommand(kind ProposalKind, object string) (*command.OpenProposal, error) {
-	open, err := db.LoadOptional[command.OpenProposal](a, table.Proposals, proposalKey(a.Tenant, kind, object))
+func (a *applier) proposalOfSameCommand(held heldError) (*command.OpenProposal, error) {
+	open, err := db.LoadOptional[command.OpenProposal](a, table.Proposals, proposalKey(held.home, held.kind, held.object))
 	if open.GetHeld().GetType() != a.Type || !bytes.Equal(open.Held.Payload, a.Payload) {
 		return nil, err
 	}
-	if why, err := lapseOf(a, kind, a.Tenant, proposalOf(open), a.MonotonicTime()); err != nil || why != "" {
+	if why, err := lapseOf(a, held.kind, held.home, proposalOf(open), a.MonotonicTime()); err != nil || why != "" {
 		return nil, err
 	}
 	return open, nil
 }
 
-// dispatchOrHold runs the command's rule. If that asks for a second person, it stores the command in place of its effects.
-func (a *applier) dispatchOrHold(run func() error) error {
-	writes := a.WriteCount()
-	err := run()
-	var held heldError
-	if !errors.As(err, &held) {
-		return err
-	}
-
-	a.Truncate(writes)
-	open, err := a.hold(held.kind, held.object)
+// hold stores the command as the proposal about an object, in place of any other. Proposing the same again keeps its id.
+func (a *applier) hold(held heldError, events []*command.Event) error {
+	open, err := a.proposalOfSameCommand(held)
 	if err != nil {
 		return err
 	}
-	*a.Answer = command.Answer{Index: a.Index, Proposal: ProposalID(open)}
-	a.Idempotency = nil // a repeated request must not look done
+	if open == nil {
+		open = &command.OpenProposal{
+			Kind:   held.kind.Spec().Name,
+			Home:   held.home,
+			Object: held.object,
+			By:     a.Actor,
+			AtNs:   a.MonotonicTime(),
+			Held:   &command.Command{Type: a.Type, Id: a.Id, Payload: a.Payload, Events: events},
+		}
+		if err := a.storeProposal(open); err != nil {
+			return err
+		}
+	}
 
-	act := a.Events[0]
+	a.answerWithProposal(pendingHeld(held.kind, open).id())
+	first := events[0]
 	a.Events = []*command.Event{{
-		Id:         act.Id,
+		Id:         first.Id,
 		Action:     string(audit.ConfigPropose),
-		ObjectType: act.ObjectType,
-		ObjectId:   act.ObjectId,
-		Subject:    act.Subject,
+		ObjectType: first.ObjectType,
+		ObjectId:   first.ObjectId,
+		Subject:    first.Subject,
 		Result:     string(audit.OK),
-		RequestId:  act.RequestId,
-		Route:      act.Route,
+		RequestId:  first.RequestId,
+		Route:      first.Route,
 		Facts:      map[string]string{"kind": open.Kind, "proposal": a.Answer.Proposal},
 	}}
 	return nil
 }
 
-// hold stores the command as the proposal about an object, in place of any other. Proposing the same again keeps its id.
-func (a *applier) hold(kind ProposalKind, object string) (*command.OpenProposal, error) {
-	if same, err := a.proposalOfSameCommand(kind, object); same != nil || err != nil {
-		return same, err
-	}
-
-	key := proposalKey(a.Tenant, kind, object)
-	count := 0
-	a.Scan(table.Proposals, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
-		if !bytes.Equal(k, key) {
-			count++
-		}
-		return true
-	})
-	if count >= MaxProposals {
-		return nil, rule.Refuse(TooManyProposals)
-	}
-
-	open := &command.OpenProposal{
-		Kind:   kind.Spec().Name,
-		Home:   a.Tenant,
-		Object: object,
-		By:     a.Actor,
-		AtNs:   a.MonotonicTime(),
-		Held:   &command.Command{Type: a.Type, Id: a.Id, Payload: a.Payload, Events: a.Events},
-	}
-	return open, a.Store(table.Proposals, key, open)
+// answerWithProposal tells the sender that the command has only proposed its act.
+func (a *applier) answerWithProposal(id string) {
+	a.Answer.Proposal = id
+	a.Idempotency = nil // a repeated request must not look done
 }
 
-// rejectProposal drops a held command. Its proposer may do that too.
+// rejectProposal drops a proposal, whoever has made it.
 func (a *applier) rejectProposal(p *command.RejectProposal) error {
-	all, err := loadProposals(a, a.Tenant)
-	for _, open := range all {
-		if open.Held != nil && ProposalID(open) == p.Id {
-			rule.AddFact(a.Events[0], "kind", open.Kind)
-			rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
+	home := a.homeOfActor()
+	all, err := openProposals(a, home)
+	for _, one := range all {
+		if one.id() == p.Id && one.drop != nil {
+			rule.AddFact(a.Events[0], "kind", one.Kind.Spec().Name)
+			rule.AddFact(a.Events[0], "proposed_by", one.Proposal.By.GetId())
 			a.Answer.Id = p.Id
-			a.Del(table.Proposals, table.Key(open.Home, open.Kind, open.Object))
-			return nil
+			return one.drop(a)
 		}
 	}
 	return cmp.Or(err, rule.Refuse(NoChange))
@@ -150,8 +190,44 @@ func takesTwo(r db.Reader, tenant string) bool {
 		return false
 	}
 	t, err := db.LoadShared[command.Tenant](r, table.Tenants, table.Key(tenant))
+	if errors.Is(err, ErrNotFound) { // the command's rule refuses it
+		return false
+	}
 	return err != nil || t.HasHadTwoAdmins || t.LiveSinceNs != 0
 }
 
 // TakesTwo reports whether a tenant's acts need a second person.
 func (v *View) TakesTwo(tenant string) bool { return takesTwo(v, tenant) }
+
+// noteSecondAdmin ends the time in which the tenant's first administrator acts alone, if there is a second one now.
+func (a *applier) noteSecondAdmin(tenant string) error {
+	if !isLive(a, tenant) {
+		return nil
+	}
+	t, err := db.LoadOptional[command.Tenant](a, table.Tenants, table.Key(tenant))
+	if t == nil || t.HasHadTwoAdmins {
+		return err
+	}
+
+	if n, err := countHolders(a, t, TenantAdmin, 2, false); err != nil || n < 2 {
+		return err
+	}
+	t.HasHadTwoAdmins = true
+	return a.Store(table.Tenants, table.Key(tenant), t)
+}
+
+// noteSecondAdmins calls noteSecondAdmin after a command that can bring an administrator, or the rule itself.
+func (a *applier) noteSecondAdmins() error {
+	switch a.Type {
+	case command.Type_CREATE_CLIENT, command.Type_SAVE_USER, command.Type_ENROL_TOKEN_CLIENT, command.Type_SET_PROVIDER,
+		command.Type_SET_TOKEN_ISSUER, command.Type_SET_BRANCH:
+		return a.noteSecondAdmin(a.Tenant)
+	case command.Type_FINALISE, command.Type_FINISH_IMPORT:
+		for _, tenant := range liveTenantIDs(a) {
+			if err := a.noteSecondAdmin(tenant); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

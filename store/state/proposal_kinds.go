@@ -39,6 +39,19 @@ const (
 	ProposedVouching
 	ProposedScreeningElsewhere
 	ProposedListWaiver
+	ProposedClient
+	ProposedClientKey
+	ProposedUser
+	ProposedProvider
+	ProposedTokenIssuer
+	ProposedWebhook
+	ProposedBackupStop
+	ProposedHoldEnd
+	ProposedErasure
+	ProposedBackdating
+	ProposedUnlinking
+	ProposedAttachmentRemoval
+	ProposedUnblocking
 	endOfProposalKinds
 )
 
@@ -169,6 +182,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Read:        "listCases",
 			Approve:     "detachSession",
 			Body:        `{"step":"approve"}`,
+			command:     "gatehouse approvals approve {id}",
 			Role:        "compliance",
 			ownApproval: OwnChange,
 			find:        pendingDeletions,
@@ -182,6 +196,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Read:        "deleteUser",
 			Approve:     "deleteUser",
 			Body:        `{"step":"approve"}`,
+			command:     "gatehouse approvals approve {id}",
 			ownApproval: OwnChange,
 			find:        pendingDeletions,
 			sweep:       sweptWithPrevious,
@@ -343,6 +358,37 @@ func (k ProposalKind) Spec() ProposalSpec {
 		return heldKind("screening_elsewhere", "Record that the bank screens elsewhere", "setScreeningElsewhere")
 	case ProposedListWaiver:
 		return heldKind("list_waiver", "Approve customers for a week without a current sanctions list", "activateList")
+	case ProposedClient:
+		return heldKind("client", "Create an API client that decides or vouches", "createClient")
+	case ProposedClientKey:
+		return heldKind("client_key", "Give an API client a new key", "rotateClientKey")
+	case ProposedUser:
+		spec := heldKind("user", "Invite, reset or promote a user", "inviteUser", "changeUser", "resetUser")
+		spec.TTL = 24 * time.Hour // like the invitation link
+		return spec
+	case ProposedProvider:
+		return heldKind("provider", "Change who signs in your staff", "setProvider")
+	case ProposedTokenIssuer:
+		return heldKind("token_issuer", "Change whose access tokens are accepted", "setTokenIssuer")
+	case ProposedWebhook:
+		return heldKind("webhook", "Add or change a webhook", "addWebhook", "changeWebhook")
+	case ProposedBackupStop:
+		return heldKind("backup_stop", "Stop a backup", "disableBackup")
+	case ProposedHoldEnd:
+		return heldKind("hold_end", "Lift or shorten a legal hold", "clearHold", "setHold")
+	case ProposedErasure:
+		return heldKind("erasure", "Erase a person", "eraseSubject")
+	case ProposedBackdating:
+		spec := heldKind("backdating", "Backdate the end of a relationship", "setRelationship")
+		spec.Read = "eraseSubject" // operators report relationships too, but only compliance can backdate them
+		spec.Role = "compliance"
+		return spec
+	case ProposedUnlinking:
+		return heldKind("unlinking", "Separate a record from a person with a finding", "unlinkSubject")
+	case ProposedAttachmentRemoval:
+		return heldKind("attachment_removal", "Remove an attached file", "removeAttachment")
+	case ProposedUnblocking:
+		return heldKind("unblocking", "Remove a face from the blocklist", "removeBlocked")
 	}
 	panic(fmt.Sprintf("state: register proposal kind %d in ProposalKind.Spec", k))
 }
@@ -357,6 +403,7 @@ func heldKind(name, title string, operations ...string) ProposalSpec {
 		Read:        operations[0],
 		Approve:     operations[0],
 		IsHeld:      true,
+		command:     "gatehouse approvals approve {id}",
 		ownApproval: OwnChange,
 	}
 }
@@ -367,6 +414,11 @@ func ProposalKinds() (all []ProposalKind) {
 		all = append(all, kind)
 	}
 	return all
+}
+
+// countsInTrials reports whether the kind takes two people also where proposals take effect at once. Judging a case does.
+func (k ProposalKind) countsInTrials() bool {
+	return k == ProposedDecision || k == ProposedAcceptance || k == ProposedReversal
 }
 
 // Deadline returns the kind's TTL in words, for help texts.

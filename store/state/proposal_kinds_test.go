@@ -19,7 +19,7 @@ func TestEveryKindOfProposalIsRegistered(t *testing.T) {
 		if spec.findInCase == nil {
 			assert.Positive(t, spec.TTL, "give %s a deadline", spec.Name)
 		}
-		if kind != ProposedStandbyPromotion {
+		if kind != ProposedStandbyPromotion && !spec.IsHeld {
 			assert.NotEqual(t, spec.find == nil, spec.findInCase == nil, "give %s either find or findInCase", spec.Name)
 		}
 		if spec.sweep == sweptWithPrevious {

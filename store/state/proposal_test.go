@@ -25,6 +25,7 @@ func proposalKinds() map[string]proposalKind {
 			return func() *command.Command { return w.command(command.Type_SETTLE_POLICY, "ten_a", p) }
 		},
 		"retention": func(w *world, as func(*command.Command) *command.Command) func() *command.Command {
+			w.ok(w.keep("cli_first", &command.SetRetention{Periods: &command.Periods{Pictures: 60, Templates: 60, Results: 60}}))
 			periods := &command.Periods{Pictures: 1, Templates: 1, Results: 60}
 			w.ok(as(w.command(command.Type_SET_RETENTION, "ten_a", &command.SetRetention{Periods: periods})))
 			return func() *command.Command {
@@ -99,11 +100,9 @@ func TestVoteLapsesWithItsVoter(t *testing.T) {
 // waitingProposals returns what ten_a and the cluster have, outside cases.
 func (w *world) waitingProposals() (all []state.Pending) {
 	w.view(func(v *state.View) {
-		for _, kind := range state.ProposalKinds() {
-			waiting, err := v.Proposals(kind, "ten_a", w.now)
-			require.NoError(w.t, err)
-			all = append(all, waiting...)
-		}
+		var err error
+		all, err = v.Proposals("ten_a", w.now)
+		require.NoError(w.t, err)
 	})
 	return all
 }

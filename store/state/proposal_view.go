@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -14,11 +15,12 @@ type Pending struct {
 	ID       string
 	Kind     ProposalKind
 	Proposal *command.Proposal
-	Home     string        // the proposer's tenant
-	Object   string        // what the API calls the thing to approve; empty if there is only one
-	Session  string        // that it is about, if any
-	Row      proto.Message // what would change, for a closer description
-	Secret   bool          // only the proposer may know who has proposed it
+	Home     string           // the proposer's tenant
+	Object   string           // what the API calls the thing to approve; empty if there is only one
+	Session  string           // that it is about, if any
+	Row      proto.Message    // what would change, for a closer description
+	Held     *command.Command // that takes effect when a second person sends it, if the kind is held
+	Secret   bool             // only the proposer may know who has proposed it
 
 	// SinceNs and ExpiresNs are the times to show. ExpiresNs is 0 if it does not expire.
 	SinceNs, ExpiresNs int64
@@ -32,24 +34,22 @@ type Pending struct {
 	auditType, auditID string
 }
 
+// IsInCase reports whether p is a vote or a judgement, which the second person can only give in its case.
+func (p Pending) IsInCase() bool { return p.Kind.Spec().findInCase != nil }
+
 // Command returns the command line that approves p, or "" if there is none. The approver fills in the words in capitals.
 func (p Pending) Command() string {
-	return strings.ReplaceAll(p.Kind.Spec().command, "{args}", cmp.Or(p.args, p.Object))
+	return strings.NewReplacer("{args}", cmp.Or(p.args, p.Object), "{id}", p.ID).Replace(p.Kind.Spec().command)
 }
 
-// Proposals returns the proposals of a kind, in a tenant or in the cluster, that can still be approved at the node's time
-// nowNs. It reads no customer's rows, and so leaves those in cases to CaseProposals.
-func (v *View) Proposals(kind ProposalKind, tenant string, nowNs int64) ([]Pending, error) {
-	find := kind.Spec().find
-	if find == nil {
-		return nil, nil
-	}
-
-	stored, err := find(v, tenant)
+// Proposals returns what a tenant's people have proposed, and what can still be approved at the node's time nowNs. It reads
+// no customer's rows, and so leaves those in cases to CaseProposals.
+func (v *View) Proposals(home string, nowNs int64) ([]Pending, error) {
+	stored, err := openProposals(v, home)
 	if err != nil {
 		return nil, err
 	}
-	return v.stillWaiting(kind, stored, nowNs)
+	return v.stillWaiting(stored, nowNs)
 }
 
 // CaseProposals is like Proposals, for an open case. It returns at most one, which stands for all of its kind in the case.
@@ -63,15 +63,12 @@ func (v *View) CaseProposals(kind ProposalKind, c *command.Case, nowNs int64) ([
 	if err != nil {
 		return nil, err
 	}
-	waiting, err := v.stillWaiting(kind, stored, nowNs)
+	waiting, err := v.stillWaiting(slices.DeleteFunc(stored, func(p Pending) bool { return p.Kind != kind }), nowNs)
 	return waiting[:min(len(waiting), 1)], err
 }
 
-func (v *View) stillWaiting(kind ProposalKind, stored []Pending, nowNs int64) (waiting []Pending, _ error) {
+func (v *View) stillWaiting(stored []Pending, nowNs int64) (waiting []Pending, _ error) {
 	for _, p := range stored {
-		if p.Kind != kind {
-			continue
-		}
 		ended, err := v.hasProposalEnded(p, nowNs)
 		if err != nil {
 			return nil, err
@@ -80,8 +77,9 @@ func (v *View) stillWaiting(kind ProposalKind, stored []Pending, nowNs int64) (w
 			continue
 		}
 
+		p.ID = p.id()
 		p.SinceNs = cmp.Or(p.SinceNs, p.Proposal.AtNs)
-		if ttl := v.ProposalTTL(kind); ttl != 0 {
+		if ttl := v.ProposalTTL(p.Kind); ttl != 0 {
 			p.ExpiresNs = p.SinceNs + int64(ttl)
 		}
 		waiting = append(waiting, p)

@@ -30,7 +30,8 @@ var reportedAs = map[string]string{
 	"users": "user_kept keys_kept", "user_names": "user_kept", "logins": "signed_out", "providers": "identity_provider_kept identity_provider_gone",
 	"webhooks": "webhook_kept webhook_removed", "policies": "keys_kept", "retention": "retention_kept retention_gone", "lists": "list_kept",
 	"holds": "held_subject_erased hold_expired hold_kept subject_unlinked", "members": "cluster_kept", "invitations": "cluster_kept",
-	"heads": "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
+	"proposals": "proposal_gone",
+	"heads":     "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
 	"openings": erasureKinds + "audit_log_kept",
 	"shards":   "keys_kept", "renewals": "keys_kept", "erasures": "keys_kept",
 	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept notes_kept list_kept",
@@ -103,7 +104,7 @@ func inherit(t testing.TB, s, newest *state.State) []restore.Note {
 	return report
 }
 
-// dropIDFloors removes from tenants what only orders their IDs, and so needs no report.
+// dropIDFloors removes from tenants what only orders their IDs or keeps four eyes in force, and so needs no report.
 func dropIDFloors(t testing.TB, tables ...map[string]string) {
 	t.Helper()
 	for _, table := range tables {
@@ -111,6 +112,7 @@ func dropIDFloors(t testing.TB, tables ...map[string]string) {
 			tenant := &command.Tenant{}
 			require.NoError(t, proto.Unmarshal([]byte(row), tenant), "decoding a tenant")
 			tenant.IdFloors = nil
+			tenant.HasHadTwoAdmins = false
 			b, err := proto.MarshalOptions{Deterministic: true}.Marshal(tenant)
 			require.NoError(t, err, "encoding a tenant")
 			table[k] = string(b)

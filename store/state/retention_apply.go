@@ -71,6 +71,9 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 		return rule.Refuse(Malformed)
 	case p.Approve:
 		switch {
+		case r.Next == nil && hasSafeDefaults(a) && proto.Equal(r.Periods, p.Periods): // they have needed no approval
+			a.Events = nil
+			return nil
 		case !proto.Equal(r.Next, p.Periods): // withdrawn or replaced in the meantime
 			return rule.Refuse(NoProposal)
 		case r.FromNs != 0:
@@ -111,10 +114,19 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 	r.ProposedBy = a.Actor
 	r.ProposedNs = a.MonotonicTime()
 	r.Undo = undo
-	if was != nil && !ExtendsAnyPeriod(was, p) {
+	switch {
+	case was != nil && !ExtendsAnyPeriod(was, p):
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
+	case isFree(a, a.Tenant), was == nil && a.hasNobody():
+		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
+		r.Looked = ""
 	}
 	return a.Store(table.Retentions, table.Key(a.Tenant), r)
+}
+
+// hasNobody reports whether a live tenant has no sessions yet, so that its first periods cannot delete anything.
+func (a *applier) hasNobody() bool {
+	return isLive(a, a.Tenant) && a.LastKey(table.Sessions, a.Tenant) == nil
 }
 
 func periodsDeadlineKey(tenant string, r *command.Retention) []byte {

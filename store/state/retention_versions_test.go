@@ -34,7 +34,7 @@ func TestRetentionIsUndone(t *testing.T) {
 	refusedWith(t, w, w.undoRetention("cli_1", 0), state.NoPolicy, "ten_a") // retention cannot be switched off
 	w.ok(w.keep("cli_3", &command.SetRetention{Periods: periods(36, 24, 60)}))
 	w.kept(periods(12, 24, 60))
-	history := []string{"1: 24 cli_1 cli_2 0", "2: 36 cli_3  0", "3: 12 cli_1 cli_2 0"}
+	history := []string{"1: 24 cli_1  0", "2: 36 cli_3  0", "3: 12 cli_1 cli_2 0"}
 	w.wantVersions(history...)
 	refusedWith(t, w, w.undoRetention("cli_1", 4), state.NoPolicy, "ten_a")
 

@@ -86,6 +86,7 @@ func (a *applier) importList(p *command.ImportList) error {
 	if !rule.IsLegacy(a, sinceListHistory) {
 		a.dateContent(l, v)
 	}
+	v.Second = (v.Second || a.losesOwnEntry(l, importLoss(l, v))) && !isFree(a, a.Tenant)
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
 	for _, f := range v.Files {
@@ -180,7 +181,7 @@ func (a *applier) activateList(p *command.ActivateList) error {
 		return nil
 	case v == nil || v.Id != p.Version:
 		return rule.Refuse(ListChanged)
-	case v.Second:
+	case v.Second || a.losesOwnEntry(l, importLoss(l, v)):
 		if err := a.approveList(ProposedListVersion, l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
 			return err
 		}
@@ -287,7 +288,8 @@ func (a *applier) undoList(p *command.UndoList) error {
 		if weakensList(l.Active, l.Before) && l.Active.ActivatedBy.GetId() == a.Actor.GetId() {
 			return rule.Refuse(SecondPerson)
 		}
-	case p.Loss != nil && !weakensList(l.Active, l.Before) && !isExcessiveLoss(totalLoss(l, p.Loss)) && !undoGoesBack(l, p.Loss):
+	case isFree(a, a.Tenant):
+	case p.Loss != nil && !a.isRiskyUndo(l, p.Loss):
 		l.Lost = totalLoss(l, p.Loss)
 	case !a.hasPendingUndo(l) || l.Undo.By.GetId() == a.Actor.GetId():
 		return a.proposeUndo(l)
@@ -302,6 +304,16 @@ func (a *applier) undoList(p *command.UndoList) error {
 		l.Waiting.Second = true // its loss was measured against a version that is no longer active
 	}
 	return a.finishActivation(l)
+}
+
+func (a *applier) isRiskyUndo(l *command.List, loss *command.ListLoss) bool {
+	return weakensList(l.Active, l.Before) || isExcessiveLoss(totalLoss(l, loss)) || undoGoesBack(l, loss) || a.losesOwnEntry(l, loss)
+}
+
+// losesOwnEntry reports whether a change takes anybody off the bank's own list, which takes two people. A publisher delists people
+// all the time, so one officer can follow that.
+func (a *applier) losesOwnEntry(l *command.List, loss *command.ListLoss) bool {
+	return l.Active != nil && isOwnVersion(l.Active) && loss.Entries > 0 && takesTwo(a, a.Tenant)
 }
 
 // proposeUndo records or renews the actor's proposal to undo the active version of l.
@@ -350,7 +362,14 @@ type ListRisks struct {
 	Entries, Names bool              // their number falls by more than a tenth
 	Own            bool              // a published list becomes the bank's own
 	Older          bool              // the content is older
+	OwnEntries     uint64            // that the bank's own list would lose
 	Lost           *command.ListLoss // since the last approval; nil unless that is more than a tenth
+}
+
+// ListVersionProposalID returns the id of the proposal to activate the waiting version of l.
+func ListVersionProposalID(l *command.List) string {
+	proposal := &command.Proposal{By: l.Waiting.GetImportedBy(), AtNs: l.Waiting.GetImportedNs()}
+	return Pending{Kind: ProposedListVersion, Home: l.Tenant, Object: l.Name, args: l.Name + " " + l.Waiting.GetId(), Proposal: proposal}.id()
 }
 
 // ActivationRisks returns the risks of activating the waiting version of l. Both it and the active one must exist.
@@ -370,6 +389,9 @@ func UndoRisks(l *command.List, loss *command.ListLoss) ListRisks {
 
 func listRisks(l *command.List, next *command.ListVersion, loss *command.ListLoss) ListRisks {
 	r := shrinkRisks(l.Active, next)
+	if isOwnVersion(l.Active) {
+		r.OwnEntries = uint64(loss.Entries)
+	}
 	if total := totalLoss(l, loss); isExcessiveLoss(total) {
 		r.Lost = total
 	}

@@ -144,7 +144,7 @@ func (a *applier) CreateClient(tenant string, c *command.Client) error {
 	if len(c.Certificate) > 0 {
 		a.Put(table.Credentials, table.Key(ByCertificate, string(c.Certificate)), k)
 	}
-	if by := a.actorAsIssuer(); by != nil { // a restore has no actor, and keeps the recorded issuer
+	if by := a.actorAsIssuer(c.Roles...); by != nil { // a restore has no actor, and keeps the recorded issuer
 		c.Issuer = by
 	}
 	a.Answer.Id = c.Id

@@ -87,7 +87,7 @@ var importedMessages = map[table.Table]rowShape{
 // destruction of its keys, what its galleries have to catch up on, its model migrations, and who is signed in there.
 func StaysBehind(t table.Table, k []byte) bool {
 	switch t {
-	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime:
+	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime, table.Proposals:
 		return true
 	case table.Deadlines:
 		kind := table.FirstPart(k[min(8, len(k)):])

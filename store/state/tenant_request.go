@@ -79,7 +79,10 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 	if err := a.logTenantEvent(t.Id, audit.TenantRequest); err != nil {
 		return err
 	}
-	return a.Store(table.Tenants, table.Key(t.Id), t)
+	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil || !isFree(a, r.Home) {
+		return err
+	}
+	return a.settleTenantRequest(&command.SettleTenantRequest{Tenant: t.Id, Request: r.Id, Approve: true})
 }
 
 // settleTenantRequest approves or withdraws a request. Four eyes are required whatever any tenant's settings say.

@@ -31,7 +31,10 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	if isOfOther || NewestTrust(t).GetId() != p.Against {
 		return rule.Refuse(PolicyChanged)
 	}
-	return a.replaceTrustVersion(t, &t.TrustWaiting, p)
+	if err := a.replaceTrustVersion(t, &t.TrustWaiting, p); err != nil || !isFree(a, a.Tenant) {
+		return err
+	}
+	return a.settleTrust(&command.SettleTrust{Version: p.Version.Id, Approve: true})
 }
 
 // pushStatusLists replaces the tenant's status lists. Its proposer has compared them with those that it names.
@@ -81,6 +84,10 @@ func (a *applier) settleTrust(p *command.SettleTrust) error {
 		return err
 	}
 	v := t.TrustWaiting
+	if p.Approve && p.Version != "" && t.Trust.GetId() == p.Version && isFree(a, a.Tenant) { // it has needed no approval
+		a.Answer.Id, a.Events = p.Version, nil
+		return nil
+	}
 	if v == nil || v.Id != p.Version {
 		return rule.Refuse(NoChange)
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/eventlog"
@@ -66,6 +68,10 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		return err
 	case old.DeletedNs != 0:
 		return rule.Refuse(NoUser)
+	case old.Revision != p.Before && a.approver != nil:
+		if u = a.rebaseUser(old, u); u == nil {
+			return rule.Refuse(UserChanged)
+		}
 	case old.Revision != p.Before:
 		return rule.Refuse(UserChanged)
 	}
@@ -105,6 +111,27 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		return save()
 	}
 	return a.keepTenantAdmin(save)
+}
+
+// rebaseUser applies a promotion or a reset that was held to the user's current row, which every sign-in changes. It returns nil
+// if the user has been stopped or promoted since, because the approver has not seen that.
+func (a *applier) rebaseUser(now, proposed *command.User) *command.User {
+	isReset := a.Events[0].Action == string(audit.UserReset)
+	if now.LapsedNs != proposed.LapsedNs || (isReset && !slices.Equal(now.Roles, proposed.Roles)) {
+		return nil
+	}
+
+	u := proto.CloneOf(now)
+	u.Roles = proposed.Roles
+	if isReset {
+		u.Secrets = proposed.Secrets
+		u.DisabledNs = 0
+	}
+	if isReset || len(proposed.Link) == 0 {
+		u.Link = proposed.Link
+		u.LinkUntilNs = proposed.LinkUntilNs
+	}
+	return u
 }
 
 // LosesAuthority reports whether a change disables a user or takes a role away. old is nil for a new user.

@@ -40,6 +40,7 @@ var actions = map[command.Type]string{
 	command.Type_RESUME_SESSIONS: "session.submit",
 	command.Type_WITHDRAW_VOTE:   "review.withdraw",
 	command.Type_DISMISS_FINDING: "review.dismiss",
+	command.Type_REJECT_PROPOSAL: "config.reject",
 
 	command.Type_ASSIGN_CASE: "review.assign", command.Type_NOTE_CASE: "review.note",
 	command.Type_ADD_WEBHOOK: "webhook.change", command.Type_CHANGE_WEBHOOK: "webhook.change", command.Type_REMOVE_WEBHOOK: "webhook.change",

@@ -279,7 +279,7 @@ func (s *Service) enrolClient(ctx context.Context, c access.Caller, t command.Ty
 	}
 	a, err := s.Propose(ctx, c, t, payload, of, events...)
 	if err != nil {
-		return nil, err
+		return nil, problem.WithSecret(err, key)
 	}
 	if a.Replay != nil { // a call with the same idempotency key came first
 		return s.replayResponse(c, idem)

@@ -24,6 +24,7 @@ func (p *userRecord) invite(now time.Time) error {
 	one, err := p.invitationToken()
 	hash := one.hash()
 	p.Link = hash[:]
+	p.isInvitedAnew = true
 	return err
 }
 

@@ -1,6 +1,7 @@
 package staff
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,8 @@ type userRecord struct {
 	names        names
 	secrets      secrets
 	key          *keys.Tenant
+
+	isInvitedAnew bool // the change that is being made has a new invitation link
 }
 
 // names holds a user's login name and display name.
@@ -107,7 +110,12 @@ func (s *Service) saveUser(ctx context.Context, c access.Caller, p *userRecord, 
 		}
 	}
 	how.User, how.Before = p.User, p.Revision
-	return s.Propose(ctx, c, command.Type_SAVE_USER, how.SaveUser, how.idem, how.events...)
+	a, err := s.Propose(ctx, c, command.Type_SAVE_USER, how.SaveUser, how.idem, how.events...)
+	if problem.AsAwaiting(err) != nil && p.isInvitedAnew {
+		link, failed := p.invitationToken()
+		return a, cmp.Or(failed, problem.WithSecret(err, LinkPath+link.text()))
+	}
+	return a, err
 }
 
 // userUpdate holds the command, idempotency key and audit events for a change to a user's row.

@@ -177,6 +177,15 @@ func (s *Service) toUser(p *userRecord) (*User, error) {
 	})
 }
 
+// NameInRow returns the name in a user's row, which need not be stored yet, or else the user's id.
+func (s *Service) NameInRow(row *command.User) string {
+	p, err := s.loadUser(row.Tenant, func(*state.View) (*command.User, error) { return row, nil })
+	if err != nil {
+		return row.Id
+	}
+	return cmp.Or(p.names.displayName(), row.Id)
+}
+
 // Users lists up to limit users of the caller's tenant, starting after the given ID.
 func (s *Service) Users(ctx context.Context, c access.Caller, after string, limit int) (all []*User, err error) {
 	if err := s.Cluster.Read(ctx); err != nil {

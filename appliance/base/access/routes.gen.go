@@ -114,6 +114,8 @@ func Routes() []Route {
 		{"testConnector", "POST", "/v1/connectors/test", []Role{TenantAdmin}, "connector.test", 0},
 		{"dropConnectorSecret", "DELETE", "/v1/connectors/{connector}/secrets", []Role{TenantAdmin}, "connector.change", 0},
 		{"listApprovals", "GET", "/v1/approvals", []Role{PlatformAdmin, TenantAdmin, Reviewer, Compliance, Auditor}, "", WhileSuspended | WhileLocked},
+		{"approveProposal", "PUT", "/v1/approvals/{approval}", []Role{PlatformAdmin, TenantAdmin, Reviewer, Compliance}, "config.approve", WhileSuspended | WhileLocked},
+		{"rejectProposal", "DELETE", "/v1/approvals/{approval}", []Role{PlatformAdmin, TenantAdmin, Reviewer, Compliance}, "config.reject", WhileSuspended | WhileLocked},
 		{"getRules", "GET", "/v1/rules", []Role{Auditor, TenantAdmin, Compliance}, "", 0},
 		{"changeRules", "POST", "/v1/rules", []Role{TenantAdmin, Compliance}, "rules.activate", 0},
 		{"tryRules", "POST", "/v1/rules/trial", []Role{TenantAdmin, Compliance}, "rules.test", 0},

@@ -205,7 +205,7 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.SecondPerson,
 			"you cannot be the second person: your credential recently created or reset the first person's, or the other way round, directly or "+
 				"through others, or one stems from an emergency access with new shares").
-			WithAdvice("ask another colleague, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours in the settings)")
+			WithAdvice("ask another colleague, or wait until the cooling-off period of 24 hours has passed")
 	case state.SameCreator:
 		return problem.New(problem.SecondPerson,
 			"you cannot be the second person: the same person recently created or reset both your credential and the first person's, and the "+

@@ -46,6 +46,13 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 		if err != nil {
 			return "", err
 		}
+		isFree, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.IsFree(c.Tenant), nil })
+		if err != nil || (isFree && step == state.StepApprove && row.DetachedNs != 0) { // the proposal has taken effect at once
+			return "", err
+		}
+		if isFree && step == state.StepPropose {
+			step = state.StepApprove
+		}
 		p := &command.DetachSession{Session: row.Id, Step: step}
 		if step == state.StepApprove && row.State != state.Erased {
 			if err := s.addSuccessor(ctx, c, row, p); err != nil {

@@ -148,10 +148,8 @@ func (s *Service) nodesWithout(pack *command.ModelPack) (lacking []string, loade
 	return lacking, loaded
 }
 
-// adviceSecondPerson tells an administrator who works alone how to find an approver.
-const adviceSecondPerson = "ask another platform administrator. If you work alone, create credentials for two colleagues " +
-	"('gatehouse client create --role platform_admin') and let them propose and approve; or create one, and propose again " +
-	"after the cooling-off period (24 hours, or four_eyes.cooling_off_hours)"
+// adviceSecondPerson tells an administrator who the approver can be.
+const adviceSecondPerson = "ask another platform administrator to approve it"
 
 // explainRefusal adds the migration's names and numbers to a refusal. cause is its general form.
 func explainRefusal(now snapshot, step Step, r state.Refusal, cause error) error {

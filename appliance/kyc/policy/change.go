@@ -1,9 +1,11 @@
 package policy
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -214,6 +216,9 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	if isInForce && (seen == nil || *seen == s.Revision) {
 		return active, nil
 	}
+	if err := m.checkNotProposed(c.Tenant, kind, s.Waiting, text); err != nil {
+		return nil, err
+	}
 	t, err := m.tenantKey(c.Tenant)
 	if err != nil {
 		return nil, err
@@ -251,6 +256,28 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		change.ChangesProofLayouts = m.changesProofLayouts(c.Tenant, s.Number, func() (*Settings, error) { return d.Settings, nil })
 	}
 	return m.proposeChange(ctx, c, change, seen, idem, e)
+}
+
+// checkNotProposed answers with the pending proposal if that has this text, so that a pipeline which applies its file again does
+// not replace what a colleague is reading.
+func (m *Manager) checkNotProposed(tenant, kind string, waiting *command.Proposal, text []byte) error {
+	if waiting == nil {
+		return nil
+	}
+	id := state.PolicyProposalID(tenant, kind, waiting)
+	isOpen, err := state.Read(m.State, func(v *state.View) (bool, error) {
+		open, err := v.Proposals(tenant, m.Now().UnixNano())
+		return v.TakesTwo(tenant) && slices.ContainsFunc(open, func(p state.Pending) bool { return p.ID == id }), err
+	})
+	if err != nil || !isOpen {
+		return err
+	}
+
+	proposed, err := m.loadText(tenant, kind, waiting.Number)
+	if err != nil || !bytes.Equal(proposed, text) {
+		return err
+	}
+	return problem.Awaiting(id)
 }
 
 // Restore reactivates version n, or the previously active version if n is nil.

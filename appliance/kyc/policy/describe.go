@@ -95,8 +95,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"screening/required":               "names of lists",
 		"screening/without":                "names of imported lists",
 
-		"statistics/keep_days":        between(state.MinStatisticsDays, state.MaxStatisticsDays) + orZero,
-		"four_eyes/cooling_off_hours": between(state.MinCoolingOffHours, state.MaxCoolingOffHours) + orZero,
+		"statistics/keep_days": between(state.MinStatisticsDays, state.MaxStatisticsDays) + orZero,
 
 		"branding/name":   fmt.Sprintf("1 to %d characters", maxName),
 		"branding/colour": fmt.Sprintf("`#rrggbb`, with a contrast to white of at least %g", minContrast),

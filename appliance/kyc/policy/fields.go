@@ -175,12 +175,6 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 
 		{Path: "statistics/keep_days", Label: "Keep statistics", Inputs: []Input{{Kind: Integer, Unit: "days"}}, Otherwise: "for good",
 			Help: "Older figures are deleted from the reports, from a day after the settings have changed. That cannot be undone."},
-		{Section: "Four-eyes approval", Path: "changes/second_person", Label: "Approve every change", Inputs: toggle,
-			Help: "A second person must approve each change of the rules or the settings."},
-		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: period(state.MinCoolingOffHours, "hours"),
-			Help: "For this long, an account and whoever created or reset it count as one person. Shortening it needs approval."},
-		{Path: "four_eyes/refuse_same_creator", Label: "Refuse accounts with one creator", Inputs: toggle,
-			Help: "Two new accounts that one person created cannot approve for each other. If off, that only raises an alarm."},
 
 		{Section: "Branding", Path: "branding/name", Label: "Organisation name", Inputs: text, Otherwise: "Gatehouse",
 			Help: "Shown at the top of the navigation, and on the capture page."},

@@ -414,10 +414,6 @@ format: 1
 #   - {url: "https://branch.bank.example/hooks", events: [session.decided], kinds: [identity]}
 # connectors:                   # services of the bank that are asked about each customer; needs a second person
 #   - {name: registry, url: "https://registry.bank.example/check", send: [surname, given_names, birth_date]}
-# changes: {second_person: true} # two people must agree on other rules and settings
-# four_eyes:                    # loosening either needs a second person
-#   cooling_off_hours: 24       # so long, a credential and its creator count as one person
-#   refuse_same_creator: true   # and so do two new credentials with the same creator
 # branding:
 #   name: Specimen Bank
 #   colour: "#14507a"           # behind white text

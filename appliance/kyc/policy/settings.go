@@ -108,10 +108,10 @@ type Settings struct {
 	Webhooks *[]Webhook `json:"webhooks"`
 	// Connectors are services inside the bank whose answers become signals.
 	Connectors []connector.Definition `json:"connectors"`
-	Changes    struct {
+	// Changes and FourEyes are retired: with the safe defaults, every change and every credential that decides takes two people.
+	Changes struct {
 		Second bool `json:"second_person"` // changes to rules and settings need four-eyes approval
 	} `json:"changes"`
-	// FourEyes tightens the check of who may be the second approver.
 	FourEyes struct {
 		// CoolingOffHours is how long a credential stays tied to whoever created or reset it; 0: a day.
 		CoolingOffHours int `json:"cooling_off_hours"`

@@ -44,6 +44,8 @@ func describeRisks(r state.ListRisks, active, next *command.ListVersion) string 
 			"last approved it", r.Lost.Entries, r.Lost.Of))
 	case r.Names:
 		all = append(all, fmt.Sprintf("the list would shrink from %d to %d names, by more than a tenth", active.Names, next.Names))
+	case r.OwnEntries > 0:
+		all = append(all, fmt.Sprintf("%d of the entries in your own list would be gone or harder to match", r.OwnEntries))
 	}
 	if r.Older {
 		all = append(all, "the list would go back to older content")

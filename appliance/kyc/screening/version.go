@@ -221,7 +221,15 @@ func (s *Service) Activate(ctx context.Context, c access.Caller, name, version s
 		return nil, err
 	}
 	p := &command.ActivateList{List: name, Version: version}
-	return s.proposeChange(ctx, c, name, s.changeEvent(ctx, c, audit.ListActivate, l, version), command.Type_ACTIVATE_LIST, p, idem, WhyFourEyes(l))
+	after, err := s.proposeChange(ctx, c, name, s.changeEvent(ctx, c, audit.ListActivate, l, version), command.Type_ACTIVATE_LIST, p, idem, WhyFourEyes(l))
+
+	var refused *problem.Problem
+	if errors.As(err, &refused) && errors.Is(refused.Cause, proposal.RefusalError{Refusal: state.SecondPerson}) {
+		awaiting := problem.Awaiting(state.ListVersionProposalID(l))
+		refused.Proposal = awaiting.Proposal
+		refused.Next = awaiting.Next
+	}
+	return after, err
 }
 
 // Undo reactivates the version before the active one. If that needs four eyes, the first request

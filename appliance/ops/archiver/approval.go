@@ -35,8 +35,9 @@ func (a *Archiver) requireApproval(ctx context.Context, c access.Caller, change 
 	if err := a.permit(ctx, c, &command.PermitBackup{Proposal: change}, change); err != nil {
 		return err
 	}
-	return problem.New(problem.SecondPerson, "nothing is changed yet: a second person must approve %s", DescribeProposal(change)).
-		WithAdvice(fmt.Sprintf("have another platform_admin run 'gatehouse backup approve %s', then repeat your command", change.Id))
+	awaiting := problem.New(problem.SecondPerson, "nothing is changed yet: a second person must approve %s", DescribeProposal(change))
+	awaiting.Proposal = change.Id
+	return awaiting.WithAdvice(fmt.Sprintf("have another platform_admin run 'gatehouse backup approve %s', then repeat your command", change.Id))
 }
 
 // requireApprovalToEnable is requireApproval for enabling a backup in place of current, which may be nil.

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,15 +40,18 @@ func (a *Archiver) Disable(ctx context.Context, c access.Caller, onlySecond bool
 	if err := a.checkTierKeepsBackup(onlySecond); err != nil {
 		return err
 	}
+	var awaiting error
 	for _, w := range all {
 		// Try to write the latest entries first. Ignore errors: the backup may be being disabled because it
 		// is unusable.
 		_ = runWithTimeout(ctx, probeTimeout, func(ctx context.Context) error { return w.runTask(ctx, logTask, w.writeLog) })
-		if err := a.commitBackup(ctx, c, audit.BackupDisable, w.slot, &command.SetBackup{Disable: true}); err != nil {
+		err = a.commitBackup(ctx, c, audit.BackupDisable, w.slot, &command.SetBackup{Disable: true})
+		if err != nil && problem.AsAwaiting(err) == nil { // each backup gets its proposal
 			return err
 		}
+		awaiting = cmp.Or(awaiting, err)
 	}
-	return nil
+	return awaiting
 }
 
 // RunNow writes the log, all missing pictures and a new copy of the state to each backup. If that takes more

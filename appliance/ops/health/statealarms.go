@@ -21,16 +21,13 @@ const (
 // UpdateStateAlarms raises the alarms that are derived from the replicated state, so that every node has
 // them, even after a restart.
 func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
-	var fault, related, emergency string
+	var fault, emergency string
 	var parked, acknowledged []string
 	err := s.View(func(v *state.View) (err error) {
 		for _, t := range v.ParkedTasks(maxParkedInAlarm) {
 			parked = append(parked, t.String())
 		}
 		if acknowledged, err = v.Acknowledged(); err != nil {
-			return err
-		}
-		if related, err = v.DescribeSameCreatorApprovals(v.Time()); err != nil {
 			return err
 		}
 		if emergency, err = v.DescribeEmergencies(""); err != nil {
@@ -47,7 +44,6 @@ func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 	}
 	watchdog.SetAcknowledged(acknowledged)
 	watchdog.SetAlarm(watch.CommandFault, fault != "", fault)
-	watchdog.SetAlarm(watch.ApproversRelated, related != "", related)
 	watchdog.SetAlarm(watch.EmergencyAccess, emergency != "", emergency)
 	watchdog.SetAlarm(watch.TaskParked, len(parked) > 0, strings.Join(parked, "; "))
 }

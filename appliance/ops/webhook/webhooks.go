@@ -59,7 +59,7 @@ func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, s S
 	w.WithReference = s.Reference
 	a, err := n.Propose(ctx, c, command.Type_ADD_WEBHOOK, &command.AddWebhook{Webhook: w}, idem, s.addTo(changeEvent(c, w.Id, "added", address)))
 	if err != nil {
-		return nil, err
+		return nil, problem.WithSecret(err, secret)
 	}
 	if a.Replay != nil { // a concurrent call with the same idempotency key came first
 		return n.replayResponse(c, a.Replay, nil)

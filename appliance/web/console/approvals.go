@@ -3,10 +3,14 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
+	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/appliance/kyc/screening"
@@ -129,7 +133,7 @@ func (v *requestContext) describeCaseRequest(a *ui.Approval, r *approval.Request
 }
 
 // describeChangeRequest says what a change of the configuration does. Changes whose review needs more than that, such
-// as a list's entries or a dry run of the models, are approved on their own page. A kind without a page shows its command.
+// as a list's entries or a dry run of the models, are approved on their own page.
 func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Request) error {
 	switch r.Kind {
 	case state.ProposedRules, state.ProposedSettings:
@@ -192,14 +196,49 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 	case state.ProposedBackup:
 		a.Icon, a.Link = "key", backupsPath
 		a.Text = toSentence(archiver.DescribeProposal(r.Row.(*command.BackupProposal)))
-		a.Command = r.Command()
+		addSettlement(a, r)
 	case state.ProposedCanary, state.ProposedModelPromotion:
 		a.Icon, a.Link = "model", modelsPath
 		a.Text = toSentence(models.DescribeProposal(r.Row.(*command.Models)))
 	default:
-		a.Command = cmp.Or(r.Command(), r.Route())
+		addSettlement(a, r)
 	}
 	return nil
+}
+
+func addSettlement(a *ui.Approval, r *approval.Request) {
+	a.Approve = &ui.Action{Path: approvalsPath + "/" + r.ID + "/approve"}
+	a.Reject = &ui.Action{Path: approvalsPath + "/" + r.ID + "/reject"}
+}
+
+func (v *requestContext) approveProposal() error {
+	r, err := v.Approvals.Approve(v.ctx(), v.who, v.r.PathValue("approval"))
+	if err != nil {
+		return err
+	}
+	if next := r.AfterApproval(); next != "" {
+		approved := ui.Trouble{Title: "The request is approved", Next: toSentence(next)}
+		return v.render(approved.Title, &ui.MessagePage{Trouble: approved, Link: approvalsPath, LinkText: "Back to Approvals"})
+	}
+	return v.redirect(approvalsPath, "done", "proposal-approved")
+}
+
+func (v *requestContext) rejectProposal() error {
+	if _, err := v.Approvals.Reject(v.ctx(), v.who, v.r.PathValue("approval")); err != nil {
+		return err
+	}
+	return v.redirect(approvalsPath, "done", "dropped")
+}
+
+// showAwaiting tells the user that their act was only proposed, and shows its key or link this once.
+func (v *requestContext) showAwaiting(p *problem.Problem) error {
+	page := &ui.MessagePage{Secret: p.Secret, Link: approvalsPath, LinkText: "Open Approvals"}
+	page.Title = "A second person must approve this"
+	page.Detail = "Nothing has changed yet. Ask a colleague to open Approvals."
+	if strings.HasPrefix(p.Secret, staff.LinkPath) {
+		page.Secret = v.visitor().Origin + p.Secret
+	}
+	return v.renderStatus(http.StatusAccepted, page.Title, page)
 }
 
 func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Request) {

@@ -342,6 +342,9 @@ func approvePolicy(kind string) handler {
 
 // redirectToPolicy redirects to the policy page, which shows whether the change is active or awaits approval.
 func (v *requestContext) redirectToPolicy(kind string, d *policy.Document, err error) error {
+	if problem.AsAwaiting(err) != nil { // the page shows the pending version
+		d, err = v.Policies.Get(v.ctx(), v.who, kind, nil)
+	}
 	if err != nil {
 		return err
 	}

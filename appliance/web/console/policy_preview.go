@@ -65,7 +65,9 @@ func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen
 		p.Digest = draftDigest(d.text, s.Revision)
 	}
 	if now, err := v.Policies.Active(v.who.Tenant); err == nil { // only the button's text depends on it
-		p.Second = now.Settings.Changes.Second
+		p.Second, _ = state.Read(v.State, func(view *state.View) (bool, error) {
+			return view.TakesTwo(v.who.Tenant) || (now.Settings.Changes.Second && !view.IsFree(v.who.Tenant)), nil
+		})
 	}
 	if seen != s.Revision {
 		p.Warnings = append(p.Warnings, "The "+d.kind+" were changed while you were editing. This preview compares with what is active now.")

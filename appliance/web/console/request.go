@@ -191,6 +191,7 @@ func flashMessage(what string) string {
 		"cases-assigned":     "The assignment of the selected cases was changed.",
 		"dismissed":          "The finding was dismissed, with whatever rested on it alone.",
 		"dismissal-proposed": "A second member of compliance must now dismiss the finding, too.",
+		"proposal-approved":  "The request is approved, and has taken effect.",
 		"finding-kept":       "The finding stands.",
 	}[what]
 }
@@ -225,6 +226,9 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 	}
 	if p.Kind == problem.Sealed && who.HasRole(access.PlatformAdmin) {
 		return v.renderStatus(p.Kind.Status(), "Sealed", v.sealedPage())
+	}
+	if p.Kind == problem.AwaitsApproval {
+		return v.showAwaiting(p)
 	}
 	if p.After > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(int(p.After/time.Second)+1))

@@ -203,6 +203,8 @@ func routeTable() []route {
 		post("disableUser", "/console/staff/{user}/disable", like("disableUser"), audit.UserDisable, 0, requireStepUp(withKey(rc.disableUser))),
 
 		get("openApprovals", approvalsPath, like("listApprovals"), audit.AccessNames, 0, rc.showApprovals),
+		post("approveProposal", approvalsPath+"/{approval}/approve", like("approveProposal"), audit.ConfigApprove, 0, requireStepUp(rc.approveProposal)),
+		post("rejectProposal", approvalsPath+"/{approval}/reject", like("rejectProposal"), audit.ConfigReject, 0, withForm(rc.rejectProposal)),
 		get("openRules", "/console/rules", like("getRules"), "", 0, showPolicy(state.Rules)),
 		post("tryRules", "/console/rules/trial", like("tryRules"), audit.RulesTest, 0, dryRunPolicy(state.Rules)),
 		post("changeRules", "/console/rules", like("changeRules"), audit.RulesActivate, 0, requireStepUp(changePolicy(state.Rules))),

@@ -53,7 +53,7 @@ func editedSettings(form policy.Form, shown map[string]policy.Entry, in url.Valu
 // isFirstChoice reports whether a setting is among those that a bank must choose before its first customer.
 func isFirstChoice(path string) bool {
 	return slices.Contains([]string{"thresholds/match_fmr", "documents", "minimum_age",
-		"review/minutes", "screening/required", "changes/second_person", "branding/name", "capture/consent"}, path)
+		"review/minutes", "screening/required", "branding/name", "capture/consent"}, path)
 }
 
 // settingSections builds the form from the draft's values, and marks those that differ from the active ones.

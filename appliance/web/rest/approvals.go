@@ -54,3 +54,27 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 	}
 	return page, nil
 }
+
+func (s *Server) approveProposal(r *request, id string) (*api.SettledApproval, error) {
+	one, err := s.Approvals.Approve(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+
+	settled := settledApproval(one)
+	settled.Approved = true
+	settled.Next = opt.Of(one.AfterApproval())
+	return settled, nil
+}
+
+func (s *Server) rejectProposal(r *request, id string) (*api.SettledApproval, error) {
+	one, err := s.Approvals.Reject(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	return settledApproval(one), nil
+}
+
+func settledApproval(one approval.Request) *api.SettledApproval {
+	return &api.SettledApproval{Id: one.ID, Kind: one.Kind.Spec().Name, Title: one.Kind.Spec().Title}
+}

@@ -983,6 +983,20 @@ func (o operations) ListApprovals(w http.ResponseWriter, req *http.Request, para
 	})
 }
 
+func (o operations) ApproveProposal(w http.ResponseWriter, req *http.Request, approval string) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.approveProposal(r, approval)
+		return respond[api.SettledApproval](r, out, err)
+	})
+}
+
+func (o operations) RejectProposal(w http.ResponseWriter, req *http.Request, approval string) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.rejectProposal(r, approval)
+		return respond[api.SettledApproval](r, out, err)
+	})
+}
+
 func (o operations) GetRules(w http.ResponseWriter, req *http.Request, params api.GetRulesParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.getRules(r, params)

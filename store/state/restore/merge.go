@@ -92,7 +92,7 @@ func (m *merger) merge(newest *merger) error {
 	m.file.SkipTo(newestIndex, newestTerm)
 	for _, do := range []func() error{
 		m.dropDeletedTenants, m.reportCluster, m.reportSubjects, m.reportTokenIssuers, m.reportCustomerImports,
-		m.mergeTrust, m.mergeClients, m.mergeTokenClients, m.dropTrustProposals, m.dropInvitations, m.mergeMeta, m.mergeTier,
+		m.mergeTrust, m.mergeClients, m.mergeTokenClients, m.dropTrustProposals, m.dropProposals, m.dropInvitations, m.mergeMeta, m.mergeTier,
 		m.takeNewestTables, m.mergeUsers, m.mergeWebhooks, m.mergeProviders, m.keepTenantAdmins,
 		m.mergePolicies, m.mergeRetention, m.mergeLists, m.mergeUnlinks, m.mergeDetachments, m.mergeImpostors,
 		m.mergeHolds, m.mergeSubjects, m.mergeRetiredFaces, m.mergeErasures, m.mergeOpenings,
@@ -224,6 +224,15 @@ func (m *merger) dropInvitations() error {
 		return false
 	})
 	return m.clearTable(table.Invitations)
+}
+
+// dropProposals keeps an act that was rejected since, or that was meant for another state, from being approved.
+func (m *merger) dropProposals() error {
+	m.rows.Scan(table.Proposals, nil, nil, func(k, _ []byte) bool {
+		m.report.add(proposalGone, table.FirstPart(k), "", "The acts that awaited a second person are dropped. Propose them again.")
+		return true
+	})
+	return m.clearTable(table.Proposals)
 }
 
 // replaceTable replaces a table with its content in the newest state.

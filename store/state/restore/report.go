@@ -68,6 +68,7 @@ const (
 	listGone
 	trustKept
 	trustGone
+	proposalGone
 	policyGone
 	quotaGone
 	modelsGone
@@ -118,6 +119,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	listGone:           {name: "list_gone"},
 	trustKept:          {name: "trust_store_kept"},
 	trustGone:          {name: "trust_change_gone"},
+	proposalGone:       {name: "proposal_gone"},
 	policyGone:         {name: "policy_gone"},
 	quotaGone:          {name: "quota_gone"},
 	modelsGone:         {name: "models_gone"},

@@ -1,7 +1,8 @@
-// Package approval shows a caller what awaits four-eyes approval, of all the kinds that state.ProposalKind registers.
+// Package approval shows a caller what awaits a second person, of all the kinds that state.ProposalKind registers, and
+// approves or rejects it.
 //
-// It only reads. Each request is approved or rejected by the use case that it belongs to, and is shown only to the
-// roles that may read it there. It must never reveal a secret vote, or who cast it.
+// A request is shown only to the roles that may read what it would change. The package must never reveal a secret vote, or
+// who cast it.
 package approval
 
 import (
@@ -28,6 +29,7 @@ type Request struct {
 	MayDecide bool
 	WhyNot    string   // why the caller cannot approve it; empty if they can
 	Reasons   []string // of its case
+	facts     []string // about a held command
 	// Position orders the requests by age. It does not change, and is short enough for a cursor.
 	Position string
 }
@@ -41,7 +43,8 @@ func IsPosition(text string) bool { return positionPattern.MatchString(text) }
 func (r Request) MayApprove() bool { return r.WhyNot == "" }
 
 // ToConfirm returns what the approver must confirm, and cannot tell from the command that approves r.
-func (r Request) ToConfirm() (facts []string) {
+func (r Request) ToConfirm() []string {
+	facts := r.facts
 	switch r.Kind {
 	case state.ProposedTenantDeletion, state.ProposedTenantExport:
 		tenant := r.Row.(*command.Tenant)
@@ -56,22 +59,49 @@ func (r Request) ToConfirm() (facts []string) {
 	return facts
 }
 
+// AfterApproval says what is left to do once r is approved, or returns "".
+func (r Request) AfterApproval() string {
+	switch r.Kind {
+	case state.ProposedBackup, state.ProposedImport:
+		return "its proposer must now repeat their command"
+	case state.ProposedTenantExport:
+		return "the export can now be downloaded with 'gatehouse tenant export'"
+	case state.ProposedRetention:
+		return "the periods take effect in a day"
+	}
+	return ""
+}
+
 // Route returns the method and the path of the call that approves r.
 func (r Request) Route() string {
-	route := access.RouteOf(r.Kind.Spec().Approve)
+	operation, object := r.Kind.Spec().Approve, r.Object
+	if r.Held != nil {
+		operation, object = "approveProposal", r.ID
+	}
+
+	route := access.RouteOf(operation)
 	path, rest, hasParameter := strings.Cut(route.Path, "{")
 	if hasParameter {
 		_, rest, _ = strings.Cut(rest, "}")
-		path += r.Object + rest
+		path += object + rest
 	}
 	return route.Method + " " + path
 }
 
-// Service lists the pending requests. It is safe for concurrent use.
-type Service struct{ store *records.Store }
+// Service lists and settles the pending requests. It is safe for concurrent use.
+type Service struct {
+	// Settlers has the use cases of the kinds that need more than sending a held command again. The node sets it before it serves.
+	Settlers map[state.ProposalKind]Settler
+	// UserName returns the name in a user's row, which need not be stored yet.
+	UserName func(*command.User) string
+
+	store *records.Store
+}
 
 // New returns a Service.
-func New(store *records.Store) *Service { return &Service{store} }
+func New(store *records.Store) *Service {
+	return &Service{store: store, UserName: (*command.User).GetId}
+}
 
 // List returns the requests that the caller may see, the oldest first. It reads all open cases.
 func (s *Service) List(ctx context.Context, c access.Caller) ([]Request, error) {
@@ -79,6 +109,9 @@ func (s *Service) List(ctx context.Context, c access.Caller) ([]Request, error) 
 		return nil, err
 	}
 	found, err := s.collect(ctx, c, true)
+	for i := range found.all {
+		found.all[i].facts = s.describeHeld(found.all[i].Pending)
+	}
 	slices.SortFunc(found.all, func(a, b Request) int { return cmp.Compare(a.Position, b.Position) })
 	return found.all, err
 }
@@ -115,14 +148,13 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 
 	return found, s.store.State.View(func(v *state.View) error {
 		found.view = v
-		for _, kind := range found.kinds {
-			waiting, err := v.Proposals(kind, c.Tenant, found.nowNs)
-			if err != nil {
-				return err
-			}
-			if err := found.add(waiting, nil); err != nil {
-				return err
-			}
+		waiting, err := v.Proposals(c.Tenant, found.nowNs)
+		if err != nil {
+			return err
+		}
+		waiting = slices.DeleteFunc(waiting, func(p state.Pending) bool { return !slices.Contains(found.kinds, p.Kind) })
+		if err := found.add(waiting, nil); err != nil {
+			return err
 		}
 		return found.addCases(ctx, allCases)
 	})

@@ -119,6 +119,14 @@ func (o *profileOut) enrolWith(c *cli.Call, p cli.Profile, do func(*client.Clien
 	}
 	c.Key = cmp.Or(c.Key, rand.Text()) // chosen here, because an error below names it
 	made, err := do(node)
+	if awaiting := client.Awaiting(err); awaiting != nil && file != nil {
+		p.Key = awaiting.Secret
+		if failed := file.CommitProfile(p); failed != nil {
+			return fmt.Errorf("%w; %w", failed, err)
+		}
+		awaiting.Secret = ""
+		return fmt.Errorf("the key in %s works only after an approval: %w", o.path, err)
+	}
 	if err != nil {
 		return err
 	}

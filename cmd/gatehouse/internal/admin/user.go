@@ -156,13 +156,18 @@ func showLink(c *cli.Call, do func(*client.Client) (*api.User, error)) error {
 	if err != nil {
 		return err
 	}
+	server, _, _ := strings.Cut(p.Server, ",") // use the first if there are several
+	server = strings.TrimRight(strings.TrimSpace(server), "/")
+
 	u, err := do(node)
+	if awaiting := client.Awaiting(err); awaiting != nil && awaiting.Secret != "" {
+		awaiting.Secret = server + awaiting.Secret
+	}
 	if err != nil {
 		return err
 	}
 	if u.Link != nil {
-		server, _, _ := strings.Cut(p.Server, ",") // use the first if there are several
-		u.Link = cli.NonZero(strings.TrimRight(strings.TrimSpace(server), "/") + *u.Link)
+		u.Link = new(server + *u.Link)
 	}
 	cli.Show(c, u, describeUser)
 	return nil

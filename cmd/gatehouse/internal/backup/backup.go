@@ -154,10 +154,9 @@ Example:
 	}, {
 		Name: "backup approve", Online: true, Args: "PROPOSAL", Summary: "approve a new backup target or recovery secret",
 		Manual: `
-A backup and its secret open the data of all tenants. So if a tenant requires a second
-person (changes.second_person), 'backup enable' and 'backup change-secret' first only
-propose the change. 'gatehouse backup status' shows it. After your approval, the proposer
-repeats the command.
+A backup and its secret open the data of all tenants. So 'backup enable' and
+'backup change-secret' first only propose a change. 'gatehouse backup status' shows it.
+After your approval, the proposer repeats the command.
 
 Example:
   gatehouse backup approve req_06c2t0e6o1qk5f3b2a1s9d8f7g`,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/client"
 	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
@@ -23,6 +24,9 @@ type Problem struct {
 	Detail string `json:"detail"`
 	File   string `json:"file,omitempty"`
 	Exit   int    `json:"exit_code"`
+	// Proposal is the id of what awaits a second person, and Secret is the key or link that works once that is approved.
+	Proposal string `json:"proposal,omitempty"`
+	Secret   string `json:"secret,omitempty"`
 }
 
 // Output wraps stdout and remembers the first write error, which makes the command fail.
@@ -54,6 +58,9 @@ func (o *Output) IsTerminal() bool {
 func (c *Call) Fail(err error) int {
 	p := ErrorProblem(err)
 	c.printError(p.Detail, p)
+	if p.Secret != "" && !c.JSON && !c.JSONL {
+		fmt.Fprintf(c.Out, "This is shown only once, and works after the approval:\n\n  %s\n", OneLine(p.Secret))
+	}
 	return p.Exit
 }
 
@@ -75,6 +82,11 @@ func ErrorProblem(err error) Problem {
 	}
 	if rest, ok := strings.CutPrefix(p.Detail, ErrUsage.Error()+": "); ok && errors.Is(err, ErrUsage) {
 		p.Title, p.Detail, p.Exit = "wrong usage", rest, ExitUsage
+	}
+	if awaiting := client.Awaiting(err); awaiting != nil {
+		p.Title = "awaits approval"
+		p.Proposal = awaiting.Proposal
+		p.Secret = awaiting.Secret
 	}
 	p.Detail = OneLine(p.Detail)
 	return p

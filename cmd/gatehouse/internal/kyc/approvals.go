@@ -9,7 +9,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
-// ApprovalCommands returns the command that lists what awaits four-eyes approval.
+// ApprovalCommands returns the commands that list, approve and reject what awaits a second person.
 func ApprovalCommands() []cli.Command {
 	var o approvalOptions
 	return []cli.Command{{
@@ -28,6 +28,30 @@ Example:
 			fs.IntVar(&o.limit, "limit", 0, "at most `N` proposals, 1 to 200")
 		},
 		Run: cli.Online(o.runList, describeApprovals),
+	}, {
+		Name:    "approvals approve",
+		Args:    "PROPOSAL",
+		Online:  true,
+		Summary: "approve a colleague's proposal",
+		Manual: `
+Carries out a proposal as the act of both of you. Read it in 'approvals list' first: an
+erasure or a deletion cannot be undone. A proposal that was changed since has another id.
+A vote or a judgement can only be given in its case.
+
+Example:
+  gatehouse approvals approve prp_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).ApproveProposal, describeSettled),
+	}, {
+		Name:    "approvals reject",
+		Args:    "PROPOSAL",
+		Online:  true,
+		Summary: "reject a proposal, or withdraw your own",
+		Manual: `
+Drops a proposal. Nothing changes, and a key or link that it has created never works.
+
+Example:
+  gatehouse approvals reject prp_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).RejectProposal, describeSettled),
 	}}
 }
 
@@ -60,6 +84,7 @@ func describePendingApproval(one *api.PendingApproval) string {
 
 	var w cli.Text
 	w.Printf("%s\n", cli.OneLine(one.Title))
+	w.Field("id", one.Id)
 	w.Field("proposed by", proposer)
 	w.Field("since", cli.FormatTime(one.ProposedAt))
 	w.OptionalTime("expires", one.ExpiresAt)
@@ -67,5 +92,17 @@ func describePendingApproval(one *api.PendingApproval) string {
 	w.Field("approve with", cli.ValueOr(one.Command, "the console, or "+one.Route))
 	w.Optional("request body", one.Body)
 	w.Optional("note", one.WhyNot)
+	return w.String()
+}
+
+func describeSettled(one *api.SettledApproval) string {
+	outcome := "Dropped"
+	if one.Approved {
+		outcome = "Approved"
+	}
+
+	var w cli.Text
+	w.Printf("%s: %s\n", outcome, cli.OneLine(one.Title))
+	w.Optional("next", one.Next)
 	return w.String()
 }

@@ -176,10 +176,8 @@ func activatePolicyCommand(kind string) cli.Command {
 		Name: kind + " activate", Args: "FILE", Online: true, Summary: "replace the " + kind + " on all nodes",
 		Manual: `
 Checks the file and makes it the ` + kind +
-			" for every decision from now on. If the settings\nrequire four-eyes approval, the change waits for a second approver ('" +
-			kind + ` approve').
-A change of settings always needs a second approver if it loosens four_eyes, excludes
-an active screening list, or changes where a connector's data goes or what it gets.
+			` for every decision from now on. In a live tenant,
+that takes a second person: the command fails, and names the proposal to approve.
 The file that is in force already changes nothing, and needs no approval.
 With --version, an earlier version is reactivated instead.
 
