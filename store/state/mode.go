@@ -76,3 +76,6 @@ func (s *State) IsTrial() bool {
 	trial, err := Read(s, func(v *View) (bool, error) { return v.IsTrial(), nil })
 	return err == nil && trial
 }
+
+// SinceSafeDefaults is the version that brought the modes.
+const SinceSafeDefaults = sinceSafeDefaults

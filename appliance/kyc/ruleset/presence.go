@@ -73,11 +73,6 @@ func (m MinimumPresence) Channels() map[string]string {
 	return map[string]string{"branch": m.Branch, "paper": m.Paper, "phone": m.Phone, "web": m.Web, "app": m.App}
 }
 
-// RemoteChannelsWithPhoto returns the channels without staff present in which a photo is enough.
-func (m MinimumPresence) RemoteChannelsWithPhoto() []string {
-	return slices.DeleteFunc([]string{"web", "app", "phone"}, func(c string) bool { return presenceRank(m.Channels()[c]) > 0 })
-}
-
 // OnlyChallenges returns m without the levels that ask for no more than a voucher, which every selfie needs.
 func (m MinimumPresence) OnlyChallenges() MinimumPresence {
 	for _, level := range []*string{&m.CaptureLink, &m.Branch, &m.Paper, &m.Phone, &m.Web, &m.App} {

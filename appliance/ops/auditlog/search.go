@@ -83,6 +83,32 @@ func (s *Service) Search(ctx context.Context, c access.Caller, name string, q Qu
 	return out, s.RecordIdempotent(ctx, c, idem, e)
 }
 
+// Newest returns the newest events of a log's current epoch that match q. Unlike Search, it neither waits for the cluster nor
+// records the access, so the caller must show nobody more than a summary.
+func (s *Service) Newest(ctx context.Context, name string, q Query) (all []*audit.Leaf, err error) {
+	log := s.State.Log(name)
+	h, err := log.Head()
+	if err != nil || h.Size == 0 {
+		return nil, err
+	}
+	found := &SearchResult{Origin: h.Origin, Size: h.Size}
+	if found.Root, err = audit.Root(h.Size, log); err != nil {
+		return nil, damagedError(err, h.Origin)
+	}
+	if err := s.fillPage(ctx, log, name, h, &q, found); err != nil {
+		return nil, err
+	}
+
+	for _, b := range found.Leaves {
+		leaf, err := audit.DecodeLeaf(b)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, leaf)
+	}
+	return all, nil
+}
+
 // fillPage runs the query and adds the matching events to out.
 func (s *Service) fillPage(ctx context.Context, log *eventlog.Log, name string, h eventlog.LogHead, q *Query, out *SearchResult) error {
 	terms := q.terms()

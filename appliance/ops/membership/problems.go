@@ -167,7 +167,7 @@ func (o *Overview) setupProblems() (all []Problem) {
 	if uint64(o.Newest) > o.Active && len(o.migrationProblems()) == 0 {
 		all = append(all, NewProblem(NotFinalised, "docs/operations/upgrade.md",
 			fmt.Sprintf("The upgrade is not finalised: all members support version %d, but %d is active.", o.Newest, o.Active),
-			"Once you are sure that you will not go back to the earlier release, run 'gatehouse cluster finalise'."))
+			"Once you are sure that you will not go back to the earlier release, run 'gatehouse cluster finalise --preview FILE'."))
 	}
 	return all
 }

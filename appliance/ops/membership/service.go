@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -275,9 +276,9 @@ func (s *Service) Drain(ctx context.Context, c access.Caller, node string, drain
 	return err
 }
 
-// Finalise raises the active command version to the highest that all members support; for old data, to command.OldestServed
+// NextVersion returns the highest command version that all members support; for old data, command.OldestServed
 // first. It fails if that version is already active and a member supports less than this program does.
-func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error) {
+func (s *Service) NextVersion(ctx context.Context) (uint32, error) {
 	if err := s.Raft.Read(ctx); err != nil {
 		return 0, err
 	}
@@ -303,10 +304,16 @@ func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error)
 		return 0, problem.New(problem.ClusterState, "%s runs an earlier release that only supports the active command version, %d: upgrade it first",
 			s.Directory.Name(last), version).WithAdvice("if it is down for good, remove it with 'gatehouse cluster remove'")
 	}
+	return version, nil
+}
+
+// Activate raises the active command version, and records facts with that. Package finalise knows when that is allowed.
+func (s *Service) Activate(ctx context.Context, c access.Caller, p *command.Finalise, facts map[string]string) error {
 	e := proposal.Event(c, audit.ClusterFinalise, "cluster", s.Cluster)
-	e.Facts = map[string]string{"version": fmt.Sprint(version)}
-	_, err = s.Propose(ctx, withoutTenant(c), command.Type_FINALISE, &command.Finalise{Version: version}, nil, e)
-	return version, err
+	e.Facts = map[string]string{"version": fmt.Sprint(p.Version)}
+	maps.Copy(e.Facts, facts)
+	_, err := s.Propose(ctx, withoutTenant(c), command.Type_FINALISE, p, nil, e)
+	return err
 }
 
 // RequiredRelease returns the release that a command version needs, as reported by a member that supports it.

@@ -31,7 +31,7 @@ func TestAnOddNumberVotes(t *testing.T) {
 		t.Errorf("%v vote %d polls after the third node joined", a.voters(t), polls)
 	}
 	testwait.For(t, "all three vote", func() bool { return len(a.voters(t)) == 3 })
-	if _, err := a.Finalise(t.Context(), access.Caller{}); err != nil {
+	if _, err := a.NextVersion(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

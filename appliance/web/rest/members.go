@@ -119,11 +119,6 @@ func (s *Server) resetTime(r *request) (*api.TimeReset, error) {
 	return s.Members.ResetTime(r.ctx, r.who)
 }
 
-func (s *Server) finaliseVersion(r *request) (*api.Cluster, error) {
-	_, err := s.Members.Finalise(r.ctx, r.who)
-	return s.clusterAfter(r, err)
-}
-
 func (s *Server) changeMember(r *request, node string, in api.MemberChange) (*api.Cluster, error) {
 	if in.Address == nil && in.Draining == nil {
 		return nil, problem.New(problem.BadValue, "there is nothing to change: set address or draining")

@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
+	"gatehouse/appliance/ops/finalise"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
@@ -81,6 +82,7 @@ type Config struct {
 	Engine   *engine.Engine
 	Sources  health.Sources
 	GoLive   *health.GoLive
+	Finaliser *finalise.Service
 	Metrics  *health.Metrics
 	Log      *slog.Logger
 	Now      func() time.Time

@@ -15,10 +15,10 @@ import (
 )
 
 // responseOptions holds what shapes a response for its recipient: the language for customer texts, whether
-// the client uses API version 3, and whether it belongs to a test tenant.
+// the client uses API version 3, and whether it belongs to a test tenant or a trial.
 type responseOptions struct {
 	ruleset.CustomerLanguage
-	version3, test bool
+	version3, test, trial bool
 }
 
 func (s *Server) responseOptionsFor(r *request) responseOptions {
@@ -26,7 +26,7 @@ func (s *Server) responseOptionsFor(r *request) responseOptions {
 	if p, err := s.Policies.Active(r.who.Tenant); err == nil { // on error, use the built-in texts
 		said = said.WithOverrides(p.Settings.Branding.Texts[said.Tag])
 	}
-	return responseOptions{CustomerLanguage: said, version3: VersionOf(r.Request) >= 3, test: r.who.Test != ""}
+	return responseOptions{CustomerLanguage: said, version3: VersionOf(r.Request) >= 3, test: r.who.IsTest(), trial: r.who.Trial}
 }
 
 // sessionResponse converts a session to its API form.
@@ -36,7 +36,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		CreatedAt: timeFromNs(x.CreatedNs), ExpiresAt: timeFromNs(x.ExpiresNs), SubmittedAt: opt.Time(x.SubmittedNs),
 		FinishedAt: opt.Time(x.FinishedNs),
 		Evidence:   convertAll(state.Pictures(x.Evidence), evidenceResponse),
-		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test),
+		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test), Trial: opt.Of(said.trial),
 	}
 	out.Attended, out.CheckReference, out.DetachedAt = opt.Of(x.Attended), opt.Of(x.CheckReference), opt.Time(x.DetachedNs)
 	out.AlertsOf = opt.Of(x.AlertsOf)

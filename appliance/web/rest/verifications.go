@@ -266,7 +266,7 @@ func (s *Server) compareFaces(r *request) (*api.Comparison, error) {
 		found.Comparison = measurement.RoundComparison(found.Comparison)
 	}
 	return &api.Comparison{Similarity: found.Similarity, Fmr: found.FMR, Threshold: found.Threshold,
-		ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: opt.Of(r.who.Test != "")}, nil
+		ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: opt.Of(r.who.IsTest())}, nil
 }
 
 func (s *Server) readDocument(r *request) (*api.Document, error) {
@@ -294,7 +294,7 @@ func (s *Server) readDocument(r *request) (*api.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.Document{Test: opt.Of(r.who.Test != "")}
+	out := api.Document{Test: opt.Of(r.who.IsTest())}
 	if err := json.Unmarshal(b, &out.Document); err != nil {
 		return nil, err
 	}

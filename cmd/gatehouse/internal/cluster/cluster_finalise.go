@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"strings"
 
@@ -13,13 +14,20 @@ import (
 )
 
 func clusterFinaliseCommand() cli.Command {
+	var o finaliseOptions
 	return cli.Command{
-		Name: "cluster finalise", Aliases: []string{"finalize"}, Online: true, Summary: "enable the features of a new release once all nodes run it",
+		Name: "cluster finalise", Aliases: []string{"finalize"}, Args: "[FILE]", Online: true,
+		Summary: "enable the features of a new release once all nodes run it",
 		Manual: `
 After an upgrade, the nodes only use features of the earlier release, so that any node
 can still be rolled back. This command raises the active command version to the newest
 one that all nodes support. After that, you can no longer go back to the earlier
 release.
+
+The upgrade from 0.7.0 makes the cluster live, or a trial. First run the command with
+--preview. That shows the open conditions, and what would have changed in the last 30
+days, and writes the choices to FILE unless it exists. Meet the conditions, and edit the
+file. Two administrators then each run the command with it, within a day.
 
 Data of a release before 0.7.0 is finalised in two steps. The first time, the command
 starts its migration, after which the cluster serves as if it had run 0.7.0. See
@@ -29,22 +37,49 @@ The command fails if any node still runs the earlier release. A node that is dow
 with the release that it last ran. 'gatehouse cluster status' shows each node's release.
 
 Exit codes: 0 the cluster is finalised, now or before (with --json, see the field
-"finalised"); 3 a node runs an earlier release.
+"finalised"); 1 the preview has an open condition; 3 a node runs an earlier release, a
+condition is open, or the second administrator is awaited.
 
 Example:
-  gatehouse cluster finalise`,
-		Run: cli.Online(runClusterFinalise, (*finaliseResult).describe),
+  gatehouse cluster finalise --preview choices.yaml
+  gatehouse cluster finalise choices.yaml`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.preview, "preview", false, "change nothing: show what would change, and write the choices to FILE")
+		},
+		Run: o.run,
 	}
+}
+
+type finaliseOptions struct{ preview bool }
+
+func (o *finaliseOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	if !o.preview {
+		return cli.Online(runClusterFinalise, (*finaliseResult).describe)(ctx, c, args)
+	}
+	if len(args) == 0 {
+		return cli.Usagef("--preview needs the FILE for the choices")
+	}
+	n, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	return runPreview(ctx, c, n, args[0])
 }
 
 // runClusterFinalise compares the active version before and after, because the answer of a node of any
 // release is the same whether or not it has changed anything.
-func runClusterFinalise(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*finaliseResult, error) {
+func runClusterFinalise(ctx context.Context, c *cli.Call, n *client.Client, args []string) (_ *finaliseResult, err error) {
+	var choices *api.FinaliseChoices
+	if len(args) > 0 {
+		if choices, err = readChoices(args[0]); err != nil {
+			return nil, err
+		}
+	}
 	before, err := n.Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	after, err := n.Finalise(ctx, nil)
+	after, err := n.Finalise(ctx, choices)
 	if err != nil {
 		return nil, err
 	}

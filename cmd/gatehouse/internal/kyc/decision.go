@@ -18,7 +18,7 @@ import (
 func describeSession(s *api.Session) string {
 	var w cli.Text
 	w.Printf("Session %s: %s\n", s.Id, shownState(s))
-	w.FieldIf(cli.ValueOr(s.Test, false), "TEST", "not a real verification")
+	markTest(&w, s.Test, s.Trial)
 	describe := describeReview
 	if s.Kind == "monitoring" {
 		describe = describeMonitoringReview
