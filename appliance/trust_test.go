@@ -212,42 +212,33 @@ func TestEmergencyAccess(t *testing.T) {
 	issue(admin.Emergency{Secret: n.source.Secret}, "").Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
 }
 
-func TestGoLive(t *testing.T) {
+func TestGoLiveAdvice(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(frequentBackups))
-	root, office := n.Home.Admin, n.Home.Key(t, access.Compliance)
+	root := n.Home.Admin
 	await := func(c *appliancetest.Client, want string) {
 		t.Helper()
-		var open []string
+		var advised []string
 		testwait.Until(t, func() bool {
-			var list api.GoLive
-			c.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).JSON(t, &list)
-			open = nil
-			for _, item := range list.Items {
-				isOfTheTest := item.Name == "specimens" || (item.Name == "models" && enginetest.Pack(t).IsStarter())
-				if !item.Ok && !isOfTheTest && strings.Contains(*item.Fix, "gatehouse ") {
-					open = append(open, item.Name)
+			advised = nil
+			for _, item := range checkGoLive(t, c).Items {
+				isOfTheTest := item.Name == "models" && enginetest.Pack(t).IsStarter()
+				if item.Ok && item.Problem != nil && !isOfTheTest && strings.Contains(*item.Fix, "gatehouse ") {
+					advised = append(advised, item.Name)
 				}
 			}
-			return strings.Join(open, " ") == want && !list.Ready
-		}, func() string { return strings.Join(open, " ") })
+			return strings.Join(advised, " ") == want
+		}, func() string { return strings.Join(advised, " ") })
 	}
-	const tenants = "second_administrator screening retention consent four_eyes"
-	await(root, "nodes unseal_secrets backup monitoring "+tenants)
-	await(n.Tenant(t).Admin, tenants)
+	await(root, "nodes unseal_secrets restore monitoring consent")
+	await(n.Tenant(t).Admin, "consent")
 
 	enableBackup(t, n, t.TempDir(), t.TempDir())
 	n.Home.NewKey(t, access.Monitor).Do(t, "GET", "/metrics", nil).Want(t, 200)
-	n.Home.NewKey(t, access.PlatformAdmin, access.TenantAdmin)
-	version := office.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")
-	office.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
-	periods, second := appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`), n.Home.NewKey(t, access.Compliance)
-	office.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
-	second.Do(t, "POST", "/v1/retention/approve", periods).Want(t, 200)
-	root.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": `{format: 1, changes: {second_person: true},
-		api: {minimum_version: 2}, capture: {consent: {en: {version: "1", text: "I agree."}}}}`})).Want(t, 200)
-	await(root, "nodes unseal_secrets") // the key file lies beside the data
+	const settings = `{format: 1, capture: {consent: {en: {version: "1", text: "I agree."}}}}`
+	root.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": settings})).Want(t, 200)
+	await(root, "nodes unseal_secrets")
 }
 
 // A node keeps the certificate that clients pin, and one that cannot renew its own stays reachable.

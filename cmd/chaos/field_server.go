@@ -118,7 +118,7 @@ func (t *trial) dropIn(s *server, name string, lines ...string) {
 func (t *trial) installPackage(s *server, deb []byte) {
 	s.put("gatehouse.deb", deb)
 	t.on(s, "apt-get install -y ./gatehouse.deb", "rm gatehouse.deb")
-	// The run has only specimens to verify. A drop-in leaves the configuration as a bank has it.
+	// The run has only specimens to verify, so it is a trial. A drop-in leaves the configuration as a bank has it.
 	t.dropIn(s, "specimens", "Environment="+process.AcceptSpecimens+" ORT_DISABLE_TELEMETRY=1")
 }
 

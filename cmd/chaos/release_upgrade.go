@@ -24,7 +24,9 @@ func (t *trial) finalise() {
 		t.on(s, "gatehouse install", "rm gatehouse.bundle")
 		t.installPackage(s, t.current)
 	}
-	t.run("gatehouse cluster finalise")
+	t.refused(exitRefused, "accept specimens", "gatehouse cluster finalise")
+	t.write("choices.yaml", "trial: true\n") // the released program verifies specimens only in a trial
+	t.run("gatehouse cluster finalise --preview choices.yaml", "gatehouse cluster finalise choices.yaml")
 	for _, b := range t.banks() { // the name matcher is that of the previous release
 		r := query[api.FullRescreening](t, b.compliance("rescreening status"))
 		require(r.Stage == "not_needed", "the rescreening: %s", r.Summary)

@@ -69,7 +69,7 @@ func TestClusterWrongUsage(t *testing.T) {
 		{"cluster resize one --workers 0", "at least 1"},
 		{"cluster resize one --device gpu", "unknown device"},
 		{"cluster remove", "NODE"},
-		{"cluster finalise now", "no arguments"},
+		{"cluster finalise --preview", "needs the FILE"},
 		{"cluster renew", "--data DIR"},
 		{"cluster rotate-authority now", "no arguments"},
 	} {

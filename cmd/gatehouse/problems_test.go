@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,43 +21,32 @@ import (
 func TestReadyAdviceWorksOnTheFirstDay(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	for name, before := range map[string]string{"from the start": "true", "after a proposal that nobody can approve": "gatehouse retention set"} {
-		t.Run(name, func(t *testing.T) {
-			s := startNode(t)
-			shell := func(line string) {
-				c := exec.CommandContext(t.Context(), "sh", "-c", `gatehouse() { "$PROGRAM" "$@"; }; `+line)
-				c.Dir = s.dir
-				c.Env = append(os.Environ(), "PROGRAM="+binary, "GATEHOUSE_PROFILE="+s.profile("admin"), "EDITOR=cp edited.yaml")
-				out, err := c.CombinedOutput()
-				require.NoError(t, err, "%s\n%s", line, out)
-			}
-			tenantItems := func() []api.GoLiveItem {
-				all := decodeOne[api.GoLive](t, s.runAs(t, "admin", "ready", "--json").stdout).Items
-				return all[slices.IndexFunc(all, func(item api.GoLiveItem) bool { return item.Name == "second_administrator" }):]
-			}
-			shell(before)
-			assert.Contains(t, s.runAs(t, "admin", "ready").stdout, "NOTE  Remote channels should require the challenge")
-			shell(`printf 'id,type,name\np-1,organisation,Utopia Trading\n' >own.csv`)
-			shell("echo 'format: 1' >edited.yaml")
-			edits := map[string]string{
-				"consent":   `capture: {consent: {en: {version: "1", text: I agree.}}}`,
-				"presence":  "minimum_presence: {web: challenge, app: challenge, phone: challenge}",
-				"four_eyes": "changes: {second_person: true}",
-			}
-			for _, item := range tenantItems() {
-				require.NotNil(t, item.Fix, "fix of %s", item.Name)
-				shell("echo '" + edits[item.Name] + "' >>edited.yaml")
-				shell(strings.NewReplacer("FILE", "own.csv", "LIST", "own").Replace(*item.Fix))
-			}
-			for _, item := range tenantItems() {
-				assert.True(t, item.Ok, "whether %s passes", item.Name)
-				assert.Nil(t, item.Problem, "advice on %s after its fix", item.Name)
-			}
-			testwait.For(t, "the alarm about the new team", func() bool {
-				return strings.Contains(s.runAs(t, "admin", "ready").stdout, "'gatehouse cluster acknowledge approvers_related'")
-			})
-			shell("gatehouse cluster acknowledge approvers_related && gatehouse cluster status")
-		})
+	s := startNode(t)
+	shell := func(profile, line string) {
+		c := exec.CommandContext(t.Context(), "sh", "-c", `gatehouse() { "$PROGRAM" "$@"; }; `+line)
+		c.Dir = s.dir
+		c.Env = append(os.Environ(), "PROGRAM="+binary, "GATEHOUSE_PROFILE="+profile)
+		out, err := c.CombinedOutput()
+		require.NoError(t, err, "%s\n%s", line, out)
+	}
+	tenantConditions := func() []api.GoLiveItem {
+		all := decodeOne[api.GoLive](t, s.runAs(t, "admin", "ready", "--json").stdout).Items
+		return slices.DeleteFunc(all, func(item api.GoLiveItem) bool { return item.Condition == nil || item.Name == "key" || item.Name == "backup" })
+	}
+	shell(s.profile("admin"), "gatehouse client create --name officer --role compliance --out officer.json")
+	writeFile(t, filepath.Join(s.dir, "own.csv"), []byte("id,type,name,category\np-1,organisation,Utopia Trading,sanctions\n"))
+
+	require.Len(t, tenantConditions(), 3)
+	for _, item := range tenantConditions() {
+		require.NotNil(t, item.Fix, "fix of %s", item.Name)
+		profile := s.profile("admin")
+		if item.Name == "screening" {
+			profile = "officer.json"
+		}
+		shell(profile, strings.NewReplacer("FILE", "own.csv", "LIST", "own").Replace(*item.Fix))
+	}
+	for _, item := range tenantConditions() {
+		assert.True(t, item.Ok, "whether %s passes", item.Name)
 	}
 }
 
