@@ -89,7 +89,7 @@ func TestLiveTenantTakesNobodyUntilTheConditionsAreMet(t *testing.T) {
 	requireOpen("key backup second_administrator retention screening", "--seal-file")
 	officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "K-1,Anna Muster"), "Purpose", "compliance").Refused(t, "not-live")
 	moved := id.New(id.Tenant, time.Now(), rand.Reader)
-	root.Do(t, "PUT", "/v1/imports/"+moved, appliancetest.EmptyExport(t, moved)).Refused(t, "not-live")
+	root.Do(t, "PUT", "/v1/tenant-imports/"+moved, appliancetest.EmptyExport(t, moved)).Refused(t, "not-live")
 	create(n.TestTenant(t, "load").Key(t, access.Operator)).Want(t, 201)
 	stranger := n.Tenant(t).Key(t, access.Operator)
 	assert.Contains(t, create(stranger).Refused(t, "not-live").Text(t, "next"), "ask the cluster's administrators")
@@ -165,6 +165,6 @@ func TestTrialStaysOneAndSaysSo(t *testing.T) {
 	assert.Contains(t, openConditions(checkGoLive(t, n.Home.Admin).Items), "mode")
 
 	moved := id.New(id.Tenant, time.Now(), rand.Reader)
-	refusal := n.Home.Admin.Do(t, "PUT", "/v1/imports/"+moved, appliancetest.EmptyExport(t, moved))
+	refusal := n.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+moved, appliancetest.EmptyExport(t, moved))
 	assert.Contains(t, refusal.Text(t, "detail"), "this cluster is a trial")
 }
