@@ -46,7 +46,7 @@ func (s *Service) warnings(ctx context.Context, tenant string) ([]string, error)
 	}
 	for _, w := range mixed {
 		all = append(all, fmt.Sprintf("the webhook %s will no longer get document checks; to keep them, run "+
-			"'gatehouse webhook change %[1]s --kind identity --kind reauthentication --kind document'", w.Id))
+			"'gatehouse webhook change %[1]s URL --kind identity --kind reauthentication --kind document'", w.Id))
 	}
 	if !hasTwoOfficers {
 		all = append(all, "it will take two compliance officers to lift a hold, unblock a face or clear an exact hit, and the tenant has fewer; appoint them")
