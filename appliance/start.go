@@ -32,6 +32,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
+	"gatehouse/appliance/ops/finalise"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
@@ -484,7 +485,8 @@ func (n *Node) openAPI() error {
 	}
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
-	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: n.members.Finalise, MayNeedShares: n.members.MayNeedShares,
+	finaliser := &finalise.Service{Backend: n.backend, Members: n.members, GoLive: n.goLive, AuditLog: n.auditLog, Policies: n.policies}
+	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: finaliser.Finalise, MayNeedShares: n.members.MayNeedShares,
 		Data: n.Data, Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
 		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
@@ -505,7 +507,7 @@ func (n *Node) openAPI() error {
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.acceptsSpecimens(), AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
 		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: n.admin, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
-		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive, Manual: n.Manual,
+		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive, Finaliser: finaliser, Manual: n.Manual,
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {

@@ -647,6 +647,23 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/finalise:
     parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: previewFinalising
+      x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
+      x-traits: [bulk]
+      x-client: PreviewFinalising
+      tags: [administration]
+      summary: Show what finalising the upgrade from 0.7.0 would change, judged by the last 30 days
+      description: The answer is 409 if that upgrade is finalised already.
+      responses:
+        "200": {description: The preview, content: {application/json: {schema: {$ref: "#/components/schemas/FinalisePreview"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: finaliseVersion
       x-roles: [platform_admin]

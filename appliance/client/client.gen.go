@@ -110,6 +110,11 @@ func (c *Client) ResetTime(ctx context.Context) (*api.TimeReset, error) {
 	return doJSON[api.TimeReset](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "time", "reset"}})
 }
 
+// PreviewFinalising calls GET /v1/cluster/finalise: Show what finalising the upgrade from 0.7.0 would change, judged by the last 30 days.
+func (c *Client) PreviewFinalising(ctx context.Context) (*api.FinalisePreview, error) {
+	return doJSON[api.FinalisePreview](ctx, c, request{method: http.MethodGet, path: []string{"v1", "cluster", "finalise"}})
+}
+
 // Keys calls GET /v1/keys: Show how old the keys are, and how many are still to be replaced.
 func (c *Client) Keys(ctx context.Context) (*api.Keys, error) {
 	return doJSON[api.Keys](ctx, c, request{method: http.MethodGet, path: []string{"v1", "keys"}})

@@ -31,7 +31,9 @@ func TestReadyAdviceWorksOnTheFirstDay(t *testing.T) {
 	}
 	tenantConditions := func() []api.GoLiveItem {
 		all := decodeOne[api.GoLive](t, s.runAs(t, "admin", "ready", "--json").stdout).Items
-		return slices.DeleteFunc(all, func(item api.GoLiveItem) bool { return item.Condition == nil || item.Name == "key" || item.Name == "backup" })
+		return slices.DeleteFunc(all, func(item api.GoLiveItem) bool {
+			return item.Condition == nil || item.Name == "key" || item.Name == "backup"
+		})
 	}
 	shell(s.profile("admin"), "gatehouse client create --name officer --role compliance --out officer.json")
 	writeFile(t, filepath.Join(s.dir, "own.csv"), []byte("id,type,name,category\np-1,organisation,Utopia Trading,sanctions\n"))

@@ -51,7 +51,7 @@ type Config struct {
 	// MayNeedShares names the nodes whose own slots are not known to unseal them.
 	MayNeedShares func() ([]string, error)
 	// Finalise raises the active version.
-	Finalise func(context.Context, access.Caller) (uint32, error)
+	Finalise func(context.Context, access.Caller, *api.FinaliseChoices) error
 	// Opened is called after unsealing, Closing before sealing, and Closed after sealing.
 	Opened, Closing, Closed func()
 }

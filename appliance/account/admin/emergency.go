@@ -153,7 +153,7 @@ func (s *Service) prepareEmergency(ctx context.Context, in Emergency) error {
 			return problem.New(problem.ClusterState, "emergency access needs the upgrade to be finalised, after which no node can go back").
 				WithAdvice("upgrade all nodes, and repeat the command with --finalise")
 		}
-		if _, err := s.Finalise(ctx, access.Caller{}); err != nil {
+		if err := s.Finalise(ctx, access.Caller{}, nil); err != nil {
 			return err
 		}
 	}

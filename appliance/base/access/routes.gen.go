@@ -30,6 +30,7 @@ func Routes() []Route {
 		{"getClusterCA", "GET", "/v1/cluster/ca", []Role{PlatformAdmin, TenantAdmin, Operator, Reviewer, Compliance, Auditor, Monitor}, "", Local | WhileSuspended | WhileLocked},
 		{"changeClusterCA", "POST", "/v1/cluster/ca", []Role{PlatformAdmin}, "key.rotate", WhileLocked},
 		{"resetTime", "POST", "/v1/cluster/time/reset", []Role{PlatformAdmin}, "cluster.time.reset", WhileLocked},
+		{"previewFinalising", "GET", "/v1/cluster/finalise", []Role{PlatformAdmin}, "", Bulk | WhileLocked},
 		{"finaliseVersion", "POST", "/v1/cluster/finalise", []Role{PlatformAdmin}, "cluster.finalise", WhileRolledBack | WhileOldData | WhileLocked},
 		{"getKeys", "GET", "/v1/keys", []Role{PlatformAdmin, Monitor}, "", WhileLocked},
 		{"rotateKeys", "POST", "/v1/keys/rotate", []Role{PlatformAdmin}, "key.rotate", WhileLocked},

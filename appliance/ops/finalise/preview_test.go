@@ -40,7 +40,9 @@ func TestCountTellsWhatAGrantCovers(t *testing.T) {
 }
 
 func TestLosesHost(t *testing.T) {
-	with := func(setting, value string) *membership.Setup { return &membership.Setup{Shared: map[string]string{setting: value}} }
+	with := func(setting, value string) *membership.Setup {
+		return &membership.Setup{Shared: map[string]string{setting: value}}
+	}
 	assert.True(t, losesHost(with("webhook-allow", ""), "webhook-allow", "core.bank.example"), "without networks")
 	assert.False(t, losesHost(with("webhook-allow", "10.0.0.0/8"), "webhook-allow", "core.bank.example"), "with networks")
 	assert.False(t, losesHost(with("provider-proxy", "id.example=http://proxy:3128"), providerAllow, "id.example"), "through a proxy")

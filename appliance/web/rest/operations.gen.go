@@ -221,6 +221,13 @@ func (o operations) ResetTime(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) PreviewFinalising(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.previewFinalising(r)
+		return respond[api.FinalisePreview](r, out, err)
+	})
+}
+
 func (o operations) FinaliseVersion(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.finaliseVersion(r)

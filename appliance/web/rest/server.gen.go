@@ -197,6 +197,9 @@ type ServerInterface interface {
 	// ChangeClusterCA Create the next CA of the API's certificates, or switch to it
 	// (POST /v1/cluster/ca)
 	ChangeClusterCA(w http.ResponseWriter, r *http.Request)
+	// PreviewFinalising Show what finalising the upgrade from 0.7.0 would change, judged by the last 30 days
+	// (GET /v1/cluster/finalise)
+	PreviewFinalising(w http.ResponseWriter, r *http.Request)
 	// FinaliseVersion Enable the features that all nodes support; after this, no node can go back to an earlier release
 	// (POST /v1/cluster/finalise)
 	FinaliseVersion(w http.ResponseWriter, r *http.Request)
@@ -2912,6 +2915,20 @@ func (siw *ServerInterfaceWrapper) ChangeClusterCA(w http.ResponseWriter, r *htt
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ChangeClusterCA(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// PreviewFinalising operation middleware
+func (siw *ServerInterfaceWrapper) PreviewFinalising(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.PreviewFinalising(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9686,6 +9703,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/authority/rotate", wrapper.RotateAuthority)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster/ca", wrapper.GetClusterCA)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/ca", wrapper.ChangeClusterCA)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster/finalise", wrapper.PreviewFinalising)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/finalise", wrapper.FinaliseVersion)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/invitations", wrapper.InviteNode)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.RemoveMember)

@@ -79,14 +79,14 @@ type Config struct {
 
 	TenantKeys *tenantkey.Manager
 
-	Engine   *engine.Engine
-	Sources  health.Sources
-	GoLive   *health.GoLive
+	Engine    *engine.Engine
+	Sources   health.Sources
+	GoLive    *health.GoLive
 	Finaliser *finalise.Service
-	Metrics  *health.Metrics
-	Log      *slog.Logger
-	Now      func() time.Time
-	Proposer *proposal.Proposer
+	Metrics   *health.Metrics
+	Log       *slog.Logger
+	Now       func() time.Time
+	Proposer  *proposal.Proposer
 	// Reporting produces the KYC reports and the evidence for an audit.
 	Reporting *reporting.Service
 	// TenantExports writes the exports of whole tenants.
