@@ -133,6 +133,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			n.watchdog.SetAlarm(watch.ListStale, age > screening.StaleAfter, which)
 			outdated := n.screening.OutdatedLists()
 			n.watchdog.SetAlarm(watch.ListOutdated, len(outdated) > 0, strings.Join(outdated, "; "))
+			n.setAlarm(watch.ApprovalsStopped, strings.Join(n.screening.ClosedGates(ctx), "; "))
 			jobs := n.walks.Jobs()
 			n.setAlarm(watch.RescreeningStalled, screening.DescribeStalls(jobs, n.Now()))
 			n.setAlarm(watch.JobOverdue, walk.DescribeOverdue(slices.DeleteFunc(jobs, screening.IsRescreening), n.Now()))

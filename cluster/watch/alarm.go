@@ -36,6 +36,7 @@ const (
 	VerificationStuck   Kind = "verification_stuck"
 	ListStale           Kind = "list_stale"
 	ListOutdated        Kind = "list_outdated"
+	ApprovalsStopped    Kind = "approvals_stopped"
 	TrustStale          Kind = "trust_stale"
 	TrustUnreadable     Kind = "trust_unreadable"
 	ErasureLate         Kind = "erasure_late"
@@ -88,7 +89,7 @@ func Kinds() []Kind {
 		TierFailing, QueueLong, VerificationStuck, WebhookFilling,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
-		TrustUnreadable, JobOverdue}
+		TrustUnreadable, JobOverdue, ApprovalsStopped}
 }
 
 // DisqualifiesLeader reports whether a node with this alarm must neither keep nor take over leadership.
@@ -162,10 +163,12 @@ func (k Kind) Description() string {
 		return "No drill has shown within the last eight days that the backup can be restored."
 	case ListStale:
 		return "The latest files of a screening list were imported more than two days ago. People listed since then are not found. After 14 days, " +
-			"every customer goes to review."
+			"no new customer is approved."
 	case ListOutdated:
 		return "The content of a screening list is older than is usual for its publisher, so the imported files may be an old copy. People listed " +
-			"since then are not found. Customers are decided as before."
+			"since then are not found."
+	case ApprovalsStopped:
+		return "No new customer is approved, because a sanctions list is too old or missing. Their sessions wait, and are decided once it is current."
 	case KeyFileFailing:
 		return "A key file is missing, or does not open its slot. An unsealed node keeps serving, but it may stay sealed after a restart."
 	case HSMFailing:
@@ -294,6 +297,8 @@ func (k Kind) Advice() string {
 			"'gatehouse backup drill' on another server."
 	case ListStale:
 		return "Import the publisher's latest files every day, also if nothing has changed: 'gatehouse lists import'. 'gatehouse lists status' shows each list."
+	case ApprovalsStopped:
+		return "Import and activate the current list. If you cannot get it, two people can run 'gatehouse lists waive'."
 	case ListOutdated:
 		return "Check that the download still fetches the publisher's latest files, then import and activate them. 'gatehouse lists status' shows each list."
 	case KeyFileFailing:

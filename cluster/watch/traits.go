@@ -5,7 +5,7 @@ func (k Kind) IsClusterWide() bool {
 	switch k {
 	case ZoneMajority, SlowLink, Copied, ErasureLate, ClockBehind, ClockUnconfirmed,
 		BackupLate, BackupNotDrilled, BackupKeepsKeys, StandbyLate, FenceInvalid, RolledBack,
-		ListStale, ListOutdated, TrustStale, RescreeningStalled, RescreeningPaused,
+		ListStale, ListOutdated, ApprovalsStopped, TrustStale, RescreeningStalled, RescreeningPaused,
 		CommandFault, TaskParked, EmergencyAccess,
 		CanaryRolledBack, RecomputationStalled, WebhookFilling:
 		return true

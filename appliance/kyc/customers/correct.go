@@ -122,7 +122,7 @@ func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *comman
 	if err := s.screening.ApplyJudgements(row.Tenant, row.Subject, hits); err != nil {
 		return err
 	}
-	alerts, err := s.screening.SealNewAlerts(c, successor, p.Successor.Subject.Id, p.Successor.Session, hits)
+	alerts, err := s.screening.SealMovedAlerts(c, successor, row.Subject, p.Successor.Subject.Id, p.Successor.Session, hits)
 	for _, a := range alerts {
 		p.Successor.Raised = append(p.Successor.Raised, a.Raised)
 	}

@@ -64,7 +64,7 @@ func (s Sources) Diagnose(ctx context.Context, c access.Caller) (*Diagnosis, err
 	if !mayRead {
 		return d, nil
 	}
-	return d, s.addTrafficProblems(d, c)
+	return d, s.addTrafficProblems(ctx, d, c)
 }
 
 // IsPlatformTenant reports whether the caller belongs to the tenant that operates the cluster.
@@ -107,7 +107,7 @@ func (s Sources) TenantAlarms(c access.Caller, platform bool) (all []watch.Alarm
 }
 
 // addTrafficProblems adds the tenant's alarms, and the events that do not reach their receivers.
-func (s Sources) addTrafficProblems(d *Diagnosis, c access.Caller) (err error) {
+func (s Sources) addTrafficProblems(ctx context.Context, d *Diagnosis, c access.Caller) (err error) {
 	d.tenantAlarms, err = s.TenantAlarms(c, d.Platform)
 	for _, a := range d.tenantAlarms {
 		d.Problems = append(d.Problems, membership.AlarmProblem(a))
@@ -124,6 +124,9 @@ func (s Sources) addTrafficProblems(d *Diagnosis, c access.Caller) (err error) {
 			d.Problems = append(d.Problems, membership.NewProblem("forwarding_late", "docs/runbook.md#audit-events-are-not-forwarded",
 				"Audit events do not reach "+sink.Name+".", "Repair the receiver or the network: 'gatehouse status' has the last error."))
 		}
+	}
+	if why := s.Lists.ClosedGate(ctx, c.Tenant); why != "" && !d.Platform { // the platform sees the nodes' alarm
+		d.Problems = append(d.Problems, membership.AlarmProblem(watch.Alarm{Kind: watch.ApprovalsStopped, Detail: why}))
 	}
 	backlog, err := s.Webhooks.Status(tenant)
 	if backlog.Filling != "" && !d.Platform { // the platform sees the nodes' alarm

@@ -159,6 +159,7 @@ func flashMessage(what string) string {
 		"counts": "Published. The change is active on all nodes.", "waits": "Proposed. A second person must approve it.",
 		"dropped":  "The request was dropped. Nothing has changed.",
 		"imported": "The list was imported. It takes effect once it is activated.", "confirmed": "The files were imported: nothing has changed.",
+		"waived": "New customers are approved without a current sanctions list for a week.", "waiver-ended": "The waiver has ended.",
 		"removed":     "The list was removed.",
 		"list-edited": "The change takes effect once the pending version is activated.", "list-same": "The list is the same as its active version.",
 		"activated": "Names are compared with this version from now on.", "undone": "The previous version is active again.",
