@@ -13,11 +13,20 @@ type Lists struct {
 	Name      string      // list name, as typed
 	Ask       *NameSearch // nil if the user may not screen names
 
+	Gate        ListGate
 	Rescreening string          // the stage of an unfinished full rescreening
 	Jobs        []BackgroundJob // the runs that have yet to reach every customer
 }
 
 func (*Lists) template() string { return "lists" }
+
+// ListGate says whether new customers are approved while a sanctions list is too old or missing.
+type ListGate struct {
+	Stopped     string // why none is approved; empty if they are
+	Waiting     int    // sessions
+	WaivedUntil time.Time
+	MayWaive    bool
+}
 
 // NameSearch is the form for screening a name, with its results.
 type NameSearch struct {

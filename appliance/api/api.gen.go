@@ -4752,7 +4752,9 @@ type ScreeningList struct {
 
 // ScreeningLists defines model for ScreeningLists.
 type ScreeningLists struct {
-	Lists []ScreeningList `json:"lists"`
+	// ApprovalsStopped No new customer is approved until the lists are current or waived
+	ApprovalsStopped *bool           `json:"approvals_stopped,omitempty"`
+	Lists            []ScreeningList `json:"lists"`
 
 	// NotScreened Why customers count as not screened; absent if they are screened
 	NotScreened *string `json:"not_screened,omitempty"`
@@ -4762,6 +4764,12 @@ type ScreeningLists struct {
 
 	// ScreensElsewhere Two people have recorded that the bank screens in another system
 	ScreensElsewhere *bool `json:"screens_elsewhere,omitempty"`
+
+	// SessionsWaiting Sessions that wait for nothing but that
+	SessionsWaiting *int `json:"sessions_waiting,omitempty"`
+
+	// WaivedUntil Absent if no waiver is in force
+	WaivedUntil *time.Time `json:"waived_until,omitempty"`
 }
 
 // ScreeningPart defines model for ScreeningPart.
@@ -6211,7 +6219,7 @@ type Webhook struct {
 	Events *[]WebhookEvent `json:"events,omitempty"`
 	Id     string          `json:"id"`
 
-	// Kinds Absent: all
+	// Kinds Absent: `identity` and `reauthentication`
 	Kinds *[]SessionKind `json:"kinds,omitempty"`
 
 	// Off True if it receives nothing because the tenant's settings name other webhooks. Changing it switches it on
@@ -6346,7 +6354,7 @@ type WebhookRequest struct {
 	// Events Default: these six. It may be empty if there are `additional_events`
 	Events *[]WebhookEvent `json:"events,omitempty"`
 
-	// Kinds The kinds of session to hear of. Default: all
+	// Kinds The kinds of session to hear of. Default: `identity` and `reauthentication`
 	Kinds *[]SessionKind `json:"kinds,omitempty"`
 
 	// Url https://, or http:// to the node itself
@@ -6853,6 +6861,16 @@ type ListHoldsParams struct {
 type GetHoldParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// EndListWaiverParams defines parameters for EndListWaiver.
+type EndListWaiverParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// WaiveListsParams defines parameters for WaiveLists.
+type WaiveListsParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
 // ImportListParams defines parameters for ImportList.

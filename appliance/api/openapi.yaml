@@ -5502,6 +5502,48 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/list-waiver:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: waiveLists
+      x-roles: [compliance, tenant_admin]
+      x-while: {suspended: false, locked: false}
+      x-client: {name: WaiveLists, args: [key]}
+      x-four-eyes: in a live tenant
+      x-audit: list.waive
+      tags: [screening]
+      summary: Approve new customers for a week without a current sanctions list
+      description: |
+        The week begins when a second person approves the proposal, or sends the same request. The sessions that wait for a list
+        are then decided anew.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      responses:
+        "200": {description: Lists, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningLists"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: endListWaiver
+      x-roles: [compliance, tenant_admin]
+      x-while: {suspended: false, locked: false}
+      x-client: {name: EndListWaiver, args: [key]}
+      x-audit: list.waive
+      tags: [screening]
+      summary: End the waiver
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      responses:
+        "200": {description: Lists, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningLists"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/lists/{list}:
     parameters: [{$ref: "#/components/parameters/Version"}, {name: list, in: path, required: true, schema: {type: string, maxLength: 64}}]
     get:
@@ -7691,7 +7733,7 @@ components:
       properties:
         url: {type: string, minLength: 1, maxLength: 2048, description: "https://, or http:// to the node itself"}
         events: {type: array, maxItems: 6, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Default: these six. It may be empty if there are `additional_events`"}
-        kinds: {type: array, minItems: 1, maxItems: 3, items: {$ref: "#/components/schemas/SessionKind"}, description: "The kinds of session to hear of. Default: all"}
+        kinds: {type: array, minItems: 1, maxItems: 3, items: {$ref: "#/components/schemas/SessionKind"}, description: "The kinds of session to hear of. Default: `identity` and `reauthentication`"}
         additional_events: {$ref: "#/components/schemas/AdditionalEvents"}
         with_subject_ref: {type: boolean, description: "Each event has your reference for the customer"}
     Webhook:
@@ -7701,7 +7743,7 @@ components:
         id: {type: string}
         url: {type: string}
         events: {type: array, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Absent: the default"}
-        kinds: {type: array, items: {$ref: "#/components/schemas/SessionKind"}, description: "Absent: all"}
+        kinds: {type: array, items: {$ref: "#/components/schemas/SessionKind"}, description: "Absent: `identity` and `reauthentication`"}
         created_at: {type: string, format: date-time}
         created_by: {type: string, description: Client}
         secret: {type: string, description: "`whsec_…`; shown only once"}
@@ -8984,6 +9026,9 @@ components:
         not_screened: {type: string, description: Why customers count as not screened; absent if they are screened}
         rescreening: {$ref: "#/components/schemas/FullRescreening"}
         screens_elsewhere: {type: boolean, description: Two people have recorded that the bank screens in another system}
+        approvals_stopped: {type: boolean, description: No new customer is approved until the lists are current or waived}
+        sessions_waiting: {type: integer, description: Sessions that wait for nothing but that}
+        waived_until: {type: string, format: date-time, description: Absent if no waiver is in force}
     ScreeningList:
       type: object
       required: [name]

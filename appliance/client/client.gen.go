@@ -817,6 +817,16 @@ func (c *Client) Lists(ctx context.Context) (*api.ScreeningLists, error) {
 	return doJSON[api.ScreeningLists](ctx, c, request{method: http.MethodGet, path: []string{"v1", "lists"}})
 }
 
+// WaiveLists calls POST /v1/list-waiver: Approve new customers for a week without a current sanctions list.
+func (c *Client) WaiveLists(ctx context.Context, key string) (*api.ScreeningLists, error) {
+	return doJSON[api.ScreeningLists](ctx, c, request{method: http.MethodPost, path: []string{"v1", "list-waiver"}}.withKey(key))
+}
+
+// EndListWaiver calls DELETE /v1/list-waiver: End the waiver.
+func (c *Client) EndListWaiver(ctx context.Context, key string) (*api.ScreeningLists, error) {
+	return doJSON[api.ScreeningLists](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "list-waiver"}}.withKey(key))
+}
+
 // List calls GET /v1/lists/{list}: A screening list, with what its waiting version would change.
 // The node compares the customers with a pending version, which may take minutes.
 func (c *Client) List(ctx context.Context, list string) (*api.ScreeningList, error) {

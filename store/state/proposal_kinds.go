@@ -357,7 +357,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 	case ProposedScreeningElsewhere:
 		return heldKind("screening_elsewhere", "Record that the bank screens elsewhere", "setScreeningElsewhere")
 	case ProposedListWaiver:
-		return heldKind("list_waiver", "Approve customers for a week without a current sanctions list", "activateList")
+		return heldKind("list_waiver", "Approve customers for a week without a current sanctions list", "waiveLists")
 	case ProposedClient:
 		return heldKind("client", "Create an API client that decides or vouches", "createClient")
 	case ProposedClientKey:

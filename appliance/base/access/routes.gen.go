@@ -212,6 +212,8 @@ func Routes() []Route {
 		{"endMonitoring", "DELETE", "/v1/subjects/{subject}/monitoring", []Role{Compliance}, "monitoring.end", WhileSuspended},
 		{"getLists", "GET", "/v1/lists", []Role{Reviewer, Compliance, TenantAdmin, Auditor}, "", 0},
 		{"importList", "POST", "/v1/lists", []Role{Compliance}, "list.import", Bulk},
+		{"waiveLists", "POST", "/v1/list-waiver", []Role{Compliance, TenantAdmin}, "list.waive", 0},
+		{"endListWaiver", "DELETE", "/v1/list-waiver", []Role{Compliance, TenantAdmin}, "list.waive", 0},
 		{"getList", "GET", "/v1/lists/{list}", []Role{Reviewer, Compliance, TenantAdmin, Auditor}, "", 0},
 		{"removeList", "DELETE", "/v1/lists/{list}", []Role{Compliance}, "list.reject", 0},
 		{"activateList", "POST", "/v1/lists/{list}/activate", []Role{Compliance}, "list.activate", 0},

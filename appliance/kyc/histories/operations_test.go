@@ -29,10 +29,11 @@ var notPlayed = map[string]string{
 		screenName cosignAudit resendAudit rotateAuditKey retireAuditKey`,
 	"a history keeps the rules, settings and retention periods with which it opens": `changeRules undoRules approveRules changeSettings undoSettings
 		approveSettings setRetention approveRetention withdrawRetention undoRetention`,
-	"they are other ways to collect the pictures of a session": "verify issueCaptureLink recordConsent attendSession",
-	"they only choose who works on a case":                     "claimNextCase assignCase",
-	"they are other ways to list or delist a party":            "removeList undoList addListEntry changeListEntry removeListEntry",
-	"it paces the rescreening after a change of the matcher":   "controlRescreening",
+	"they are other ways to collect the pictures of a session":   "verify issueCaptureLink recordConsent attendSession",
+	"they only choose who works on a case":                       "claimNextCase assignCase",
+	"they are other ways to list or delist a party":              "removeList undoList addListEntry changeListEntry removeListEntry",
+	"the bank of a history never goes live, so it needs no list": "waiveLists endListWaiver",
+	"it paces the rescreening after a change of the matcher":     "controlRescreening",
 }
 
 func TestEveryWritingOperationIsPlayedOrExcused(t *testing.T) {

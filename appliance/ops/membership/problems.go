@@ -86,7 +86,8 @@ func (o *Overview) Problems(commitErr error) []Problem {
 		all = append(all, NewProblem(NodeSealed, "docs/runbook.md#a-node-is-sealed", "NODE cannot read any data while sealed.",
 			"Run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", sealed...))
 	}
-	return slices.Concat(all, o.migrationProblems(), o.alarmProblems(isOutage), o.setupProblems(), o.voteProblems(), o.pictureProblems())
+	return slices.Concat(all, o.migrationProblems(), o.alarmProblems(isOutage), o.setupProblems(), o.settingProblems(), o.voteProblems(),
+		o.pictureProblems())
 }
 
 // outageProblem says why nothing can be written.

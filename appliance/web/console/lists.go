@@ -40,6 +40,9 @@ func (v *requestContext) listsPage() (*ui.Lists, error) {
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return nil, err
 	}
+	if p.Gate, err = v.listGateView(); err != nil {
+		return nil, err
+	}
 	jobs := v.Health.BackgroundJobs(v.who.Tenant, false)
 	p.Jobs = v.jobViews(slices.DeleteFunc(jobs, func(j walk.Status) bool { return !screening.IsRescreening(j) }))
 	if v.who.CanAccess(v.pages["screenName"].Route) {

@@ -161,6 +161,8 @@ func routeTable() []route {
 
 		get("openLists", "/console/lists", like("getLists"), "", 0, show("Watchlists", rc.listsPage)),
 		post("importList", "/console/lists", like("importList"), audit.ListImport, access.Bulk, rc.importList),
+		post("waiveLists", "/console/list-waiver", like("waiveLists"), audit.ListWaive, 0, withKey(rc.waiveLists)),
+		post("endListWaiver", "/console/list-waiver/end", like("endListWaiver"), audit.ListWaive, 0, withKey(rc.endListWaiver)),
 		get("openList", "/console/lists/{list}", like("getList"), "", 0, rc.showList),
 		get("openEntries", "/console/lists/{list}/entries", like("getListEntries"), "", 0, show("Entries", rc.entriesPage)),
 		post("searchEntries", "/console/lists/{list}/entries", like("getListEntries"), "", 0, withForm(show("Entries", rc.entriesPage))),

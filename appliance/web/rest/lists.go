@@ -90,6 +90,10 @@ func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
 	if err != nil {
 		return nil, err
 	}
+	gate, err := s.Screening.Gate(r.ctx, r.who.Tenant)
+	if err != nil {
+		return nil, err
+	}
 	why, err := s.Screening.NotScreened(r.who.Tenant)
 	if err != nil {
 		return nil, err
@@ -99,6 +103,10 @@ func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
 		return nil, err
 	}
 	out := api.ScreeningLists{Lists: []api.ScreeningList{}, NotScreened: opt.Of(why), ScreensElsewhere: opt.Of(elsewhere)}
+	out.NotScreened = cmp.Or(out.NotScreened, opt.Of(gate.Gap))
+	out.ApprovalsStopped = opt.Of(gate.IsClosed())
+	out.SessionsWaiting = opt.Of(gate.Waiting)
+	out.WaivedUntil = opt.Of(gate.WaivedUntil)
 	for _, l := range all {
 		out.Lists = append(out.Lists, s.listResponse(r.ctx, l))
 	}
@@ -108,6 +116,20 @@ func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
 		out.Rescreening = fullRescreeningResponse(f)
 	}
 	return &out, nil
+}
+
+func (s *Server) waiveLists(r *request) (*api.ScreeningLists, error) {
+	if err := s.Screening.Waive(r.ctx, r.who, r.idem); err != nil {
+		return nil, err
+	}
+	return s.getLists(r)
+}
+
+func (s *Server) endListWaiver(r *request) (*api.ScreeningLists, error) {
+	if err := s.Screening.EndWaiver(r.ctx, r.who, r.idem); err != nil {
+		return nil, err
+	}
+	return s.getLists(r)
 }
 
 func (s *Server) getList(r *request, name string) (*api.ScreeningList, error) {

@@ -1985,6 +1985,29 @@ func (o operations) ImportList(w http.ResponseWriter, req *http.Request, params 
 	})
 }
 
+func (o operations) WaiveLists(w http.ResponseWriter, req *http.Request, params api.WaiveListsParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.requireNoBody(); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.waiveLists(r)
+		return respond[api.ScreeningLists](r, out, err)
+	})
+}
+
+func (o operations) EndListWaiver(w http.ResponseWriter, req *http.Request, params api.EndListWaiverParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.endListWaiver(r)
+		return respond[api.ScreeningLists](r, out, err)
+	})
+}
+
 func (o operations) GetList(w http.ResponseWriter, req *http.Request, list string) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.getList(r, list)

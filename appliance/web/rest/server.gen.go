@@ -290,6 +290,12 @@ type ServerInterface interface {
 	// RotateKeys Replace all keys that encrypt data
 	// (POST /v1/keys/rotate)
 	RotateKeys(w http.ResponseWriter, r *http.Request)
+	// EndListWaiver End the waiver
+	// (DELETE /v1/list-waiver)
+	EndListWaiver(w http.ResponseWriter, r *http.Request, params EndListWaiverParams)
+	// WaiveLists Approve new customers for a week without a current sanctions list
+	// (POST /v1/list-waiver)
+	WaiveLists(w http.ResponseWriter, r *http.Request, params WaiveListsParams)
 	// GetLists Screening lists, and which version of each is in force
 	// (GET /v1/lists)
 	GetLists(w http.ResponseWriter, r *http.Request)
@@ -4093,6 +4099,88 @@ func (siw *ServerInterfaceWrapper) RotateKeys(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.RotateKeys(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// EndListWaiver operation middleware
+func (siw *ServerInterfaceWrapper) EndListWaiver(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params EndListWaiverParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.EndListWaiver(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// WaiveLists operation middleware
+func (siw *ServerInterfaceWrapper) WaiveLists(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params WaiveListsParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.WaiveLists(w, r, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9734,6 +9822,8 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/holds/{held}", wrapper.SetHold)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/keys", wrapper.GetKeys)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/keys/rotate", wrapper.RotateKeys)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/list-waiver", wrapper.EndListWaiver)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/list-waiver", wrapper.WaiveLists)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/lists", wrapper.GetLists)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/lists", wrapper.ImportList)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/lists/{list}", wrapper.RemoveList)

@@ -64,14 +64,15 @@ Example:
 		Manual: `
 Prints each list with its active version, its pending version, and any undo that awaits
 a second approver. A list becomes stale 48 hours after its last import, and too old
-after 14 days. While a list is too old, names count as not screened. Import the
-publisher's latest files every day, even if nothing has changed. Your own lists never
-become stale.
+after 14 days. Import the publisher's latest files every day, even if nothing has
+changed. Your own lists never become stale. A list is outdated if its content is older
+than is usual for its publisher, however often it is imported.
 
-A list is outdated if its content is older than is usual for its publisher, however often
-it is imported. That is only a warning, like a missing or cut file of OFAC's set.
+While a sanctions list is too old, outdated or missing, a live tenant approves no new
+customer. The command says how many sessions wait for it.
 
-Exit codes: 0 all are up to date, or there is none; 1 one is stale, too old or outdated.
+Exit codes: 0 all are up to date; 1 one is stale, too old or outdated, or approvals have
+stopped.
 
 Example:
   gatehouse lists status`,
@@ -124,7 +125,7 @@ it was never activated, or if 'lists undo' deactivated it.
 Example:
   gatehouse lists remove watch`,
 		Run: cli.MethodOnArg((*client.Client).RemoveList, describeRemovedList),
-	}, elsewhereCommand()}, entryCommands()...)
+	}, elsewhereCommand(), waiverCommand()}, entryCommands()...)
 }
 
 type listOptions struct {
@@ -170,6 +171,9 @@ func runListsStatus(ctx context.Context, c *cli.Call, n *client.Client, _ []stri
 	all, err := n.Lists(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if cli.ValueOr(all.ApprovalsStopped, false) {
+		c.Exit = cli.ExitFailure
 	}
 	for _, l := range all.Lists {
 		if v := l.Active; v != nil && (cli.ValueOr(v.State, api.ListStateCurrent) != api.ListStateCurrent || v.Outdated != nil) {
@@ -262,13 +266,14 @@ func openUploads(names []string) (files []*client.File, done func(), err error) 
 
 func describeLists(all *api.ScreeningLists) string {
 	if len(all.Lists) == 0 {
-		return "There are no screening lists: customers are not screened. 'gatehouse lists import' adds one.\n"
+		return "There are no screening lists: customers are not screened. 'gatehouse lists import' adds one.\n" + describeGate(all)
 	}
 	var w cli.Text
 	if cli.ValueOr(all.ScreensElsewhere, false) {
 		w.WriteString("The bank screens in another system, and needs no sanctions list here.\n")
 	}
 	w.PrintOptional("Customers are not screened: %s.\n", all.NotScreened)
+	w.WriteString(describeGate(all))
 	for _, l := range all.Lists {
 		w.WriteString(describeList(&l))
 	}
