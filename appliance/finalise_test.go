@@ -57,7 +57,7 @@ func TestExistingClusterGoesLiveWithTwoAdministrators(t *testing.T) {
 	testwait.Until(t, func() bool { return openConditions(previewFinalising(t, n).Conditions) == "" }, n.Log)
 
 	root.Do(t, "POST", "/v1/cluster/finalise", nil).Refused(t, "not-live")
-	finalise(root, "cli_unknown").Want(t, 422)
+	finalise(root, "cli_unknown").Want(t, 400)
 	finalise(root, branch.ID).Refused(t, "awaits-approval")
 	finalise(root, branch.ID).Refused(t, "awaits-approval")
 	finalise(second).Refused(t, "awaits-approval") // other choices approve nothing

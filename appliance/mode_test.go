@@ -161,7 +161,9 @@ func TestTrialStaysOneAndSaysSo(t *testing.T) {
 	for _, leaf := range n.Home.Leaves(t) {
 		assert.Equal(t, true, leaf.Data["trial"], "the mark of %s", leaf.Action)
 	}
-	assert.Contains(t, string(n.Anonymous().Do(t, "GET", "/console/sign-in", nil).Want(t, 200).Body), `id="trial"`)
+	page, err := teller.Send(n.Anonymous().Request(t, "GET", "/console/sign-in", nil))
+	require.NoError(t, err)
+	assert.Contains(t, string(page.Body), `id="trial"`)
 	assert.Contains(t, openConditions(checkGoLive(t, n.Home.Admin).Items), "mode")
 
 	moved := id.New(id.Tenant, time.Now(), rand.Reader)

@@ -121,6 +121,8 @@ func TestVersionOfATypeThatIsNew(t *testing.T) {
 	for _, typ := range types() {
 		want := uint32(1)
 		switch {
+		case typ >= command.Type_REJECT_PROPOSAL:
+			want = 9
 		case typ >= command.Type_STORE_RECORDS:
 			want = 8
 		case typ >= command.Type_FILE_SESSIONS:

@@ -18,7 +18,7 @@ func operatorFields() map[string]string {
 		// Sessions
 		"Sessions": "sessions next",
 		"Session": "id subject kind state priority created_at expires_at submitted_at finished_at cancelled_at face_session attended " +
-			"evidence chip capture capture_link chip_nonce attempt failure retakes decision case review metadata audit test " +
+			"evidence chip capture capture_link chip_nonce attempt failure retakes decision case review metadata audit test trial " +
 			"subject_ref check_reference detached_at",
 		"Evidence":        "id slot media_type bytes tries added_at refused retake",
 		"Retake":          "slot code text tries_left",
