@@ -1,9 +1,13 @@
 package main_test
 
 import (
+	"bytes"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"gatehouse/appliance/api"
 )
 
 // twoNodeStatus is the status of a cluster whose first node runs the given release.
@@ -30,4 +34,30 @@ func TestFinaliseSaysWhatItDid(t *testing.T) {
 		assert.Equal(t, c.after == 5, got.Finalised, "Finalised")
 		assert.True(t, got.Quorum, "Quorum")
 	}
+}
+
+func TestFinalisePreviewWritesTheChoicesThatFinalisingSends(t *testing.T) {
+	t.Parallel()
+	unscreened := api.GoLiveItem{Name: "screening", Title: "Customers are screened", Problem: new("no list"), Fix: new("import one")}
+	preview := api.FinalisePreview{Tenants: []api.TenantPreview{
+		{Tenant: "ten_1", Organisation: "First: Bank #1", Serves: true, Conditions: []api.GoLiveItem{unscreened}, Approved: 9, ToReview: 2,
+			Keys: []api.KeyPreview{{Client: "cli_branch", Name: "branch", Claimed: 4}, {Client: "cli_all", Name: "all", Claimed: 3, Remote: 2}}},
+		{Tenant: "ten_2", Organisation: "Empty", Conditions: []api.GoLiveItem{unscreened}},
+	}}
+	n := newFakeNode(t, map[string]reply{
+		"GET /v1/cluster/finalise":  {200, preview},
+		"GET /v1/cluster":           twoNodeStatus(8, "0.10.0"),
+		"POST /v1/cluster/finalise": twoNodeStatus(9, "0.10.0"),
+	})
+	file := filepath.Join(t.TempDir(), "choices.yaml")
+	o := n.run(t, "cluster", "finalise", "--preview", file)
+	assert.Equal(t, 1, o.code, "exit code with an open condition: %+v", o)
+	assert.Contains(t, o.stdout, "4 would have gone to review unless the key cli_branch (branch) may vouch")
+	assert.Contains(t, o.stdout, "WARNING: it also sent 2 selfies in remote channels")
+
+	writeFile(t, file, bytes.Replace(readFile(t, file), []byte("screens_elsewhere: false"), []byte("screens_elsewhere: true"), 1))
+	n.run(t, "cluster", "finalise", "--preview", file).requireSuccess(t)
+	n.run(t, "cluster", "finalise", file).requireSuccess(t)
+	assert.JSONEq(t, `{"tenants": [{"tenant": "ten_1", "screens_elsewhere": true, "may_vouch": ["cli_branch"]},
+		{"tenant": "ten_2", "screens_elsewhere": false, "may_vouch": []}]}`, n.requests[len(n.requests)-1].body)
 }

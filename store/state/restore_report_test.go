@@ -46,7 +46,7 @@ var reportedAs = map[string]string{
 	"meta/backup": "backup_kept", "meta/second_backup": "backup_kept", "meta/retired_backups": "backup_kept", "meta/backup_proposal": "",
 	"meta/api_authority": "keys_kept", "meta/seal_policy": "cluster_kept",
 	"meta/standbys": "backup_kept", "meta/fence": "backup_kept",
-	"meta/active_version": "cluster_kept", "meta/setup_code": "cluster_kept", "meta/epoch": "audit_log_kept",
+	"meta/found": "cluster_kept", "meta/active_version": "cluster_kept", "meta/setup_code": "cluster_kept", "meta/epoch": "audit_log_kept",
 	"meta/recomputed": erasureKinds,
 	"meta/applied":    "", "meta/time": "", "meta/ticks": "", "meta/owed": "", "meta/parked": "", "meta/fault": "", "meta/removals_gone": "",
 	"meta/probed": "", "meta/outage": "", "meta/decided": "", "meta/hsm_logins": "", "meta/clock": "", "meta/acknowledged": "",

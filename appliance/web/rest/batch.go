@@ -45,7 +45,7 @@ func (s *Server) SendScreening(w http.ResponseWriter, r *http.Request, c access.
 		return err
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	w.Header().Set("Content-Disposition", "attachment; filename="+run.ResultName())
+	w.Header().Set("Content-Disposition", "attachment; filename="+trialPrefix(c)+run.ResultName())
 	w.Header().Set("Gatehouse-Rows", strconv.Itoa(run.Rows()))
 	var columns []string
 	for _, c := range run.Columns() {

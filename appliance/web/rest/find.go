@@ -148,7 +148,7 @@ func (s *Server) sendCSV(w http.ResponseWriter, r *http.Request, c access.Caller
 		if err != nil {
 			return err
 		}
-		name := what + "-" + s.Now().UTC().Format(time.DateOnly) + ".csv"
+		name := trialPrefix(c) + what + "-" + s.Now().UTC().Format(time.DateOnly) + ".csv"
 		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 		if err := write(&steadyWriter{w, http.NewResponseController(w)}); err != nil {

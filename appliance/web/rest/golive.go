@@ -1,6 +1,9 @@
 package rest
 
-import "gatehouse/appliance/api"
+import (
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/access"
+)
 
 func (s *Server) setScreeningElsewhere(r *request, in api.ScreeningElsewhere) (*api.ScreeningElsewhere, error) {
 	return &in, s.Screening.SetElsewhere(r.ctx, r.who, in.Enabled, r.idem)
@@ -19,4 +22,12 @@ func (s *Server) finaliseVersion(r *request) (*api.Cluster, error) {
 		}
 	}
 	return s.clusterAfter(r, s.Finaliser.Finalise(r.ctx, r.who, choices))
+}
+
+// trialPrefix marks the name of a trial's table, whose rows have no room for a notice.
+func trialPrefix(c access.Caller) string {
+	if c.Trial {
+		return "trial-"
+	}
+	return ""
 }

@@ -82,6 +82,12 @@ func (m *merger) reportCluster() error {
 		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
 			m.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
 		}
+		if then != nil && then.LiveSinceNs != now.LiveSinceNs {
+			m.report.add(tenantKept, now.Id, "live", "The tenant went live later, and stays live. Run 'gatehouse ready' for what it now lacks.")
+		}
+		if then != nil && then.ScreensElsewhere != now.ScreensElsewhere {
+			m.report.add(tenantKept, now.Id, "screens_elsewhere", "Whether the bank screens in another system stays as it was recorded last.")
+		}
 		if then != nil && then.FaceIndex != now.FaceIndex {
 			m.report.add(tenantKept, now.Id, "face_index", "The HNSW index stays enabled or disabled, as it was last.")
 		}
@@ -108,6 +114,8 @@ func (m *merger) reportMeta(k []byte) error {
 	case string(table.MetaVersion):
 		m.report.add(clusterKept, "", name,
 			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", db.MetaUint64(m.newestRows, k), db.MetaUint64(m.rows, k)))
+	case string(table.MetaFound):
+		m.report.add(clusterKept, "", name, "The cluster became a trial later, and stays one.")
 	case string(table.MetaEpoch):
 		m.report.add(auditKept, "", name, "The audit logs keep the epochs that later restores and recoveries have started.")
 	case table.TierUsageRow, string(table.MetaTierReport): // the leader's bookkeeping

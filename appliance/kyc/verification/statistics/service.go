@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -118,6 +119,9 @@ func (r *Report) describe(v *state.View, tenant string, span span) error {
 	case r.Since.After(span.dayStart(-span.days)):
 		r.Notice = fmt.Sprintf("Figures exist since %s (%s), when the upgrade was finalised. Earlier verifications are not counted.",
 			r.Since.Format("2 Jan 2006 15:04"), span.Zone)
+	}
+	if v.IsTrial() {
+		r.Notice = strings.TrimSpace("These figures come from a trial. " + r.Notice)
 	}
 	clients, err := v.Clients(tenant, "", math.MaxInt)
 	if err != nil {

@@ -269,6 +269,7 @@ func reasonSuffix(s *api.Session) string {
 func describeResult(r *api.Result) string {
 	var w cli.Text
 	w.Printf("Session %s\n", r.Session)
+	markTest(&w, r.Test, nil)
 	if e := r.Expected; e != nil {
 		w.Field("expected", strings.TrimSpace(cli.ValueOr(e.Name, "")+" "+cli.ValueOr(e.BirthDate, "")))
 	}
