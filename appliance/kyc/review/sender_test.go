@@ -71,10 +71,13 @@ func TestSenderHasNoVoteThroughAJoinedCase(t *testing.T) {
 	cleared := review.Judgement{List: banktest.List, Entry: "1", Judgement: "false_positive", Rationale: "somebody else"}
 	_, err := b.Reviews.Judge(t.Context(), b.Officer, b.Claim(b.Officer, first), cleared, nil)
 	kyctest.WantProblem(t, err, problem.SecondPerson)
-	kyctest.WantProblem(t, b.Vote(b.Officer, first, state.Approved, "not_listed"), problem.SecondPerson)
 
 	b.Cluster.Advance(state.ClaimLease)
 	b.Judge(b.SecondOfficer, first, "1", "false_positive")
+	b.Cluster.Advance(state.ClaimLease)
+	kyctest.WantProblem(t, b.Vote(b.Officer, first, state.Approved, "not_listed"), problem.SecondPerson)
+
+	b.Cluster.Advance(state.ClaimLease)
 	b.Approve(b.SecondOfficer, first, "not_listed")
 	assert.Equal(t, state.Approved, b.State(own), "state after a colleague's vote")
 }

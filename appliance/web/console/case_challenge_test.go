@@ -60,7 +60,7 @@ func TestConsoleShowsPresence(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), newUser(t, n, home, "Rita Meyer", access.Operator, access.Reviewer, access.TenantAdmin)
-	p.get(t, "/console/settings").want(t, 200).has(t, "remote channels: web, app, phone", "Minimum presence")
+	p.get(t, "/console/settings").want(t, 200).has(t, "Challenge even with a voucher")
 
 	p.get(t, newVerification).want(t, 200).has(t, "The customer is with me")
 	at := p.upload(t, "POST", newVerification, verificationForm(t, good, good, "attended", "yes")).want(t, 303).header.Get("Location")
@@ -116,7 +116,8 @@ func TestRetakeAndSkippedChallenge(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), newUser(t, n, home, "Rita Meyer", access.Reviewer)
-	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
+	unvouched := strings.Replace(appliancetest.Request("2"), `"branch"`, `"web"`, 1)
+	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(unvouched, "{", `{"capture":{},`, 1))).Want(t, 201)
 	id := made.Text(t, "id")
 	redeemLink(t, n, made.Text(t, "capture_link.url"))
 	branch.Put(t, id, "document_front", good).Want(t, 200)
@@ -125,5 +126,5 @@ func TestRetakeAndSkippedChallenge(t *testing.T) {
 	p.get(t, "/console/sessions/"+id+"/progress").want(t, 200).has(t, "Retake requested")
 	branch.Put(t, id, "selfie", good).Want(t, 200)
 	at := "/console/cases/" + branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Text(t, "case")
-	p.get(t, at).want(t, 200).has(t, "used a capture link, but the video challenge was skipped")
+	p.get(t, at).want(t, 200).has(t, "used a capture link, but the video challenge was skipped", "Nobody vouches for the selfie")
 }

@@ -24,7 +24,7 @@ func TestCaseShowsThePrintComparison(t *testing.T) {
 	page := p.get(t, at).want(t, 200).page
 	for text, want := range map[string]int{
 		`class="flagged"`: 1, "<mark>": 1, " conflicting</span>": 1, ">confirmed<": 4, "Anna &lt;b&gt;Eriksson": 1,
-		"document checked visually, presence from an uploaded photograph": 1,
+		"document checked visually, presence from staff, who attended the customer": 1,
 	} {
 		if got := strings.Count(page, text); got != want {
 			t.Errorf("the page has %q %d times, want %d", text, got, want)

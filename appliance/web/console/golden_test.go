@@ -53,7 +53,7 @@ func newGoldenNode(t *testing.T) *goldenNode {
 	staff := n.As(do(home.Admin, "POST", "/v1/clients", json(`{"name":"back office","roles":["operator","compliance"]}`)).Text(t, "key"))
 
 	n.ids["client"] = do(home.Admin, "POST", "/v1/clients",
-		json(`{"name":"north","roles":["operator"],"branch":"north","own_branch":true,"minimum_api_version":2}`)).Text(t, "client.id")
+		json(`{"name":"north","roles":["operator"],"branch":"north","may_vouch":true}`)).Text(t, "client.id")
 	do(home.Admin, "POST", "/v1/clients/"+n.ids["client"]+"/keys", json(`{}`))
 	n.ids["revoked"] = do(home.Admin, "POST", "/v1/clients", json(`{"name":"old","roles":["monitor","auditor"]}`)).Text(t, "client.id")
 	do(home.Admin, "DELETE", "/v1/clients/"+n.ids["revoked"], nil)

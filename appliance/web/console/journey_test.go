@@ -239,7 +239,7 @@ func checkStaff(t *testing.T, p *person, home *appliancetest.Tenant) {
 		what string
 		form url.Values
 		code int
-	}{{"roles", nil, 400}, {"roles", url.Values{"role": {"auditor"}}, 303}, {"branch", url.Values{"branch": {"Harbour"}, "own_branch": {"on"}}, 400},
+	}{{"roles", nil, 400}, {"roles", url.Values{"role": {"auditor"}}, 303}, {"branch", url.Values{"branch": {"(Harbour)"}}, 400},
 		{"branch", url.Values{"branch": {"Harbour"}}, 303}, {"sign-out", nil, 303}, {"reset", nil, 200}, {"disable", nil, 303}} {
 		p.post(t, "/console/staff/"+of+"/"+step.what, step.form).want(t, step.code)
 	}

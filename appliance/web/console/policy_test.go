@@ -175,14 +175,14 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.audit("rules error", displays()[:2]...)
 }
 
-func TestSettingsFoldAllButTen(t *testing.T) {
+func TestSettingsFoldAllButTheFirstChoices(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	p := newUser(t, n, n.Home, "Anna", access.TenantAdmin)
 	unfolded := func(a *response) string {
 		return strings.Join(regexp.MustCompile(`(?s)id="section-\d+" open>.*?</fieldset></details>`).FindAllString(a.page, -1), "")
 	}
-	assert.Equal(t, 10, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
+	assert.Equal(t, 8, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
 	for days, code := range map[string]int{"many": 422, "400": 200} {
 		form := url.Values{"seen": {"0"}, "base": {"0"}, "statistics.keep_days": {"1"}, "statistics.keep_days.0.0": {days}}
 		assert.Contains(t, unfolded(p.post(t, "/console/settings/trial", form).want(t, code)), "Keep statistics", "in view after typing %s", days)

@@ -31,7 +31,7 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 	p := newUser(t, n, home, "Otto", access.Operator)
 	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
 	admin := newUser(t, n, home, "Olga", access.TenantAdmin)
-	admin.post(t, "/console/staff/"+user+"/branch", url.Values{"branch": {"Harbour"}, "own_branch": {"on"}}).want(t, 303)
+	admin.post(t, "/console/staff/"+user+"/branch", url.Values{"branch": {"Harbour"}}).want(t, 303)
 	n.Clock.Advance(totpPeriod) // the change has signed the teller out
 	p.post(t, "/console/sign-in", url.Values{"login": {"p" + user[20:]}, "password": {password}, "code": {p.totpCode(t)}, "tenant": {p.tenant}}).want(t, 303)
 	verify := func(query string, form *appliancetest.Body) (result, details string) {
