@@ -33,7 +33,7 @@ func (c *testCluster) testScreening(t *testing.T) {
 	home := c.Nodes[0].Tenant(t)
 	officers := c.clientPerNode(home.Key(t, access.Compliance))
 	admins := c.clientPerNode(home.Key(t, access.TenantAdmin))
-	ops := c.clientPerNode(home.Key(t, access.Operator))
+	ops := c.clientPerNode(home.Key(t, access.Operator, access.Reviewer))
 	people, err := synthetic.New(1)
 	require.NoError(t, err)
 	var rows []string

@@ -111,7 +111,6 @@ func (t *trial) prepareCompliance() {
 	t.write("own.csv", "id,type,name\np-1,organisation,Utopia Trading\n")
 	t.write("settings.yaml", `format: 1
 screening: {required: [own]}
-api: {minimum_version: 2}
 capture: {consent: {en: {version: "1", text: I agree that First Bank verifies my identity.}}}
 `)
 	t.commands = append(t.commands, t.office.name+"# (write settings.yaml)")

@@ -40,7 +40,9 @@ func (t *trial) useFindings() {
 	awaitJSON(t, b.compliance("report faces"), func(r api.FaceChanges) bool { return r.Contradictions != nil })
 	t.run(b.compliance("case claim %s", alert.Id),
 		b.compliance("case judge %s --list watched --entry w-1 --judgement false_positive --rationale-file why.txt", alert.Id),
-		b.compliance("case decide %s --outcome approved --reason not_listed", alert.Id))
+		b.compliance("case decide %s --outcome approved --reason not_listed", alert.Id),
+		b.command("officer", "case claim %s", alert.Id), // an exact hit takes two
+		b.command("officer", "case decide %s --outcome approved --reason not_listed", alert.Id))
 	t.awaitState(b, alert.Session, api.SessionStateMonitored)
 
 	t.write("faces.csv", "reference,name,birth_date,selfie,risk\nK-1,Anna Maria Eriksson,1974-08-12,"+impostorSelfie+",high\n")

@@ -51,7 +51,7 @@ func (r *siteLoss) fill(ctx context.Context, c *process.Cluster) error {
 	if err != nil {
 		return err
 	}
-	branch, err := admin.CreateClient(ctx, "", api.ClientRequest{Name: "branch", Roles: []api.Role{api.RoleOperator, api.RoleReviewer}})
+	branch, err := process.CreateClient(ctx, admin, "branch", api.RoleOperator, api.RoleReviewer)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 		return a
 	}
 	device.Token = send("POST", "/v1/tenants", appliancetest.JSON(`{"organisation":"Test","name":"Admin","test":"specimens"}`)).Text(t, "key")
-	branch := send("POST", "/v1/clients", appliancetest.JSON(`{"name":"Branch","roles":["operator"]}`)).Text(t, "key")
+	branch := send("POST", "/v1/clients", appliancetest.JSON(`{"name":"Branch","roles":["operator"],"may_vouch":true}`)).Text(t, "key")
 	device.Token = branch
 	_, ticket, _ := strings.Cut(send("POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Text(t, "capture_link.url"), "/start/")
 	device.Token = ""

@@ -104,6 +104,12 @@ func (s *testNode) createClient(t *testing.T, name string, roles ...string) {
 	for _, r := range roles {
 		args = append(args, "--role", r)
 	}
+	if slices.Contains(roles, "operator") {
+		if o := s.runAs(t, "admin", append(args, "--may-vouch")...); !strings.Contains(o.stderr, "command version 9") {
+			require.Zero(t, o.code, "creating a client that may vouch: %+v", o)
+			return
+		}
+	}
 	if o := s.runAs(t, "admin", args...); o.code != 0 {
 		t.Fatalf("client create: %+v", o)
 	}

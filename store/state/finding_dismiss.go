@@ -124,10 +124,13 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 // import only passes on the bank's archive.
 func (a *applier) requireOtherThanSender(s *command.Session) error {
 	sent, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
-	if sent != nil && !IsApplication(sent) && sent.CreatedBy == a.Actor.GetId() {
+	if sent == nil || IsApplication(sent) {
+		return err
+	}
+	if actor := a.Actor.GetId(); sent.CreatedBy == actor || slices.Contains(sent.OtherSenders, actor) {
 		return rule.Refuse(OwnSession)
 	}
-	return err
+	return nil
 }
 
 // isDismissalProposed reports whether the dismissal of a confirmed finding awaits its second person.

@@ -265,9 +265,16 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 // ChangeBranch sets the branch of a user's future sessions, and whether the user is limited to it. If own is nil, that
 // stays as it is.
 func (s *Service) ChangeBranch(ctx context.Context, c access.Caller, user, label string, own *bool) (*User, error) {
-	err := s.updateUserAsAdmin(ctx, c, user, nil, func(p *userRecord) (*command.Event, error) {
+	hasSafeDefaults, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.HasSafeDefaults(), nil })
+	if err != nil {
+		return nil, err
+	}
+	err = s.updateUserAsAdmin(ctx, c, user, nil, func(p *userRecord) (*command.Event, error) {
 		e := userChangeEvent(c, p.Id, "branch")
 		to := access.Branch{Own: p.OwnBranch}.WithLabel(label)
+		if !hasSafeDefaults { // only Own limits the user, and a script that removes the label may not know that
+			to.Own = p.OwnBranch
+		}
 		to.Own = *cmp.Or(own, &to.Own)
 		return e, setBranch(p, to, e)
 	})

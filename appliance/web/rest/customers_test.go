@@ -155,7 +155,7 @@ func TestDetachmentIsAnnounced(t *testing.T) {
 	activateWatchList(t, b.officer, "w-1,person,"+name)
 	b.officer.AwaitRescreening(t, "watch")
 	b.post(b.officer, casePath(stranger.Id)+"/claim").Want(t, 200)
-	b.post(b.officer, casePath(stranger.Id)+"/hits", "list", "watch", "entry", "w-1", "judgement", "same").Want(t, 200)
+	b.post(b.officer, casePath(stranger.Id)+"/hits", "list", "watch", "entry", "w-1", "judgement", "same", "rationale", "the same person").Want(t, 200)
 
 	detach := "/v1/sessions/" + stranger.Id + "/detachment"
 	b.post(b.teller, detach, "step", "propose").Want(t, 200)

@@ -106,7 +106,7 @@ func TestCaseNamesTheSameFace(t *testing.T) {
 	customer := c.verify("K-1", 7, "obama", "obama2")
 	listed := c.verify("K-2", 101, "obama", "obama2")
 	c.activateList(c.nameOn(listed))
-	c.step(c.officer, listed, "hits", `{"list":"watch","entry":"1","judgement":"true_match"}`).Want(t, 200)
+	c.step(c.officer, listed, "hits", `{"list":"watch","entry":"1","judgement":"true_match","rationale":"the same person"}`).Want(t, 200)
 	held := c.officer.Do(t, "GET", casePath(customer.Text(t, "id")), nil, purpose).Want(t, 200)
 	wantFields(t, held, "desk", "compliance", "same_face_as", listed.Text(t, "id"))
 }

@@ -25,6 +25,7 @@ const watchlist = "watch"
 // no inference and have a face and a name each, so that one list can hit several customers.
 type compliance struct {
 	first, second []*client.Client // clients of two users, one per node
+	teller        []*client.Client // sends the sessions, on which neither of them could otherwise vote
 	calls         int
 	entries       []string // rows of the list so far
 	done          []fact   // in the current round
@@ -47,7 +48,7 @@ func (t *testCluster) hireCompliance(ctx context.Context) error {
 		return err
 	}
 	t.team = &compliance{}
-	for _, person := range []*[]*client.Client{&t.team.first, &t.team.second} {
+	for _, person := range []*[]*client.Client{&t.team.first, &t.team.second, &t.team.teller} {
 		c, err := admin[0].CreateClient(ctx,
 			"", api.ClientRequest{Name: "officer", Roles: []api.Role{api.RoleOperator, api.RoleReviewer, api.RoleCompliance, api.RoleTenantAdmin}})
 		if err != nil {
@@ -178,7 +179,7 @@ func (o officer) cycle(ctx context.Context, name string) error {
 
 // onboard verifies a customer, and adds the name to the next version of the list.
 func (o officer) onboard(ctx context.Context, key string) (s *api.Session, err error) {
-	err = o.retry(ctx, "verification "+key, o.first, func(ctx context.Context, c *client.Client) error {
+	err = o.retry(ctx, "verification "+key, o.teller, func(ctx context.Context, c *client.Client) error {
 		document, selfie := withComment(o.traffic.Specimen, key+" document"), withComment(o.traffic.Specimen, key+" selfie")
 		if s, err = Verify(ctx, c, key, 5*time.Second, o.traffic.request(key), document, selfie); err != nil {
 			return err
@@ -217,7 +218,7 @@ func (o officer) publish(ctx context.Context, key string) error {
 	})
 }
 
-// decide claims a session's case, judges its hits and votes.
+// decide claims a session's case, judges its hits and votes. An approval takes a second vote, because the hits are exact.
 func (o officer) decide(ctx context.Context, session string, outcome api.SessionState) error {
 	of := "cas_" + strings.TrimPrefix(session, "ses_")
 	decision, judgement := api.CaseDecision{Outcome: api.CaseOutcome(outcome), Reason: "not_listed"}, api.JudgementOther
@@ -228,7 +229,7 @@ func (o officer) decide(ctx context.Context, session string, outcome api.Session
 		is, err := c.Case(ctx, of, api.PurposeReview) // the case keeps its step, even if a list reopens it
 		return err == nil && slices.ContainsFunc(is.Steps, func(s api.CaseStep) bool { return s.Action == "decide" }), err
 	}}
-	return o.ensure(ctx, o.first, decided, func(ctx context.Context, c *client.Client) error {
+	err := o.ensure(ctx, o.first, decided, func(ctx context.Context, c *client.Client) error {
 		if _, err := c.ClaimCase(ctx, "", of); err != nil {
 			return err
 		}
@@ -240,11 +241,22 @@ func (o officer) decide(ctx context.Context, session string, outcome api.Session
 			return fmt.Errorf("%w: the case shows no hit", errBroken)
 		}
 		for _, h := range r.Screening.Hits {
-			if _, err := c.JudgeHit(ctx, "", of, api.HitJudgement{List: h.List, Entry: h.Entry, Judgement: judgement}); err != nil {
+			judged := api.HitJudgement{List: h.List, Entry: h.Entry, Judgement: judgement, Rationale: new("compared with the entry")}
+			if _, err := c.JudgeHit(ctx, "", of, judged); err != nil {
 				return err
 			}
 		}
 		_, err = c.DecideCase(ctx, "decide "+of, of, decision)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return o.ensure(ctx, o.second, inState(session, outcome), func(ctx context.Context, c *client.Client) error {
+		if _, err := c.ClaimCase(ctx, "", of); err != nil {
+			return err
+		}
+		_, err := c.DecideCase(ctx, "confirm "+of, of, decision)
 		return err
 	})
 }

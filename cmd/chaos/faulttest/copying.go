@@ -189,7 +189,7 @@ func (t *testCluster) storeBallast(ctx context.Context) (remove func() error, er
 	if err != nil {
 		return nil, err
 	}
-	made, err := admin.CreateClient(ctx, "", api.ClientRequest{Name: name, Roles: []api.Role{api.RoleOperator, api.RoleReviewer, api.RoleCompliance}})
+	made, err := process.CreateClient(ctx, admin, name, api.RoleOperator, api.RoleReviewer, api.RoleCompliance)
 	if err != nil {
 		return nil, err
 	}

@@ -87,7 +87,7 @@ func setUpBranch(ctx context.Context, n *process.Node) (adminKey, branchKey stri
 	if err != nil {
 		return "", "", err
 	}
-	made, err := admin.CreateClient(ctx, "", api.ClientRequest{Name: "branch", Roles: []api.Role{api.RoleOperator, api.RoleCompliance, api.RoleAuditor}})
+	made, err := process.CreateClient(ctx, admin, "branch", api.RoleOperator, api.RoleCompliance, api.RoleAuditor)
 	if err != nil {
 		return "", "", err
 	}

@@ -91,7 +91,7 @@ func (n *Node) connect(ctx context.Context) (err error) {
 		return err
 	}
 	if n.SetupCode != "" {
-		made, err := n.Admin.CreateClient(ctx, "", api.ClientRequest{Name: "branch", Roles: []api.Role{"operator", "monitor", "tenant_admin"}})
+		made, err := process.CreateClient(ctx, n.Admin, "branch", api.RoleOperator, api.RoleMonitor, api.RoleTenantAdmin)
 		if err != nil {
 			return err
 		}
