@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -59,9 +58,10 @@ func TestKeyLimitedToItsBranch(t *testing.T) {
 func TestCustomerGoesToAnotherBranch(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch := func(label string) *appliancetest.Client {
-		request := map[string]any{"name": label, "roles": []string{"operator"}, "branch": label, "may_vouch": true}
-		return n.As(n.Home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(request)).Want(t, 201).Text(t, "key"))
+		request := map[string]any{"name": label, "roles": []string{"operator"}, "branch": label}
+		return n.As(home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(request)).Want(t, 201).Text(t, "key"))
 	}
 	harbour, hill := branch("Harbour"), branch("Hill")
 	withdraw := func(by *appliancetest.Client, subject string) *appliancetest.Response {
@@ -69,12 +69,11 @@ func TestCustomerGoesToAnotherBranch(t *testing.T) {
 		return by.Do(t, "POST", path, body, headers...)
 	}
 
-	pictures := appliancetest.Evidence(t)
-	first := harbour.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", pictures.Document, pictures.Selfie))
+	first := harbour.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", good, good))
 	require.Equal(t, "approved", first.Text(t, "state"), "state at the first branch")
-	again := hill.VerifyKind(t, "reauthentication", "K-1", appliancetest.Commented(pictures.Selfie, "again"))
+	again := hill.VerifyKind(t, "reauthentication", "K-1", appliancetest.Commented(good, "again"))
 	assert.Equal(t, "approved", again.Text(t, "state"), "state at the other branch")
-	hill.Do(t, "GET", "/v1/sessions/"+again.Text(t, "face_session")+"/result", nil).Want(t, 404)
+	hill.Do(t, "GET", "/v1/sessions/"+again.Text(t, "face_session")+"/result", nil, purpose).Want(t, 404)
 	withdraw(hill, first.Text(t, "subject")).Want(t, 404)
 
 	applicant := hill.Do(t, "GET", "/v1/sessions/"+hill.Create(t), nil).Text(t, "subject")
@@ -95,8 +94,8 @@ func TestOperatorGetsNoExactSimilarity(t *testing.T) {
 	assert.True(t, isRounded(*session.Decision.Signals[i].Value), "whether the signal is rounded")
 
 	result := "/v1/sessions/" + session.Id + "/result"
-	assert.True(t, isRounded(c.branch.Do(t, "GET", result, nil).Number(t, "face.comparison.similarity")), "whether the result is rounded")
-	assert.False(t, isRounded(c.officer.Do(t, "GET", result, nil).Number(t, "face.comparison.similarity")), "whether an officer's is")
+	assert.True(t, isRounded(c.branch.Do(t, "GET", result, nil, purpose).Number(t, "face.comparison.similarity")), "whether the result is rounded")
+	assert.False(t, isRounded(c.officer.Do(t, "GET", result, nil, purpose).Number(t, "face.comparison.similarity")), "whether an officer's is")
 	both := appliancetest.Form(t, appliancetest.Part{Name: "a", Bytes: pictures.Document}, appliancetest.Part{Name: "b", Bytes: pictures.Selfie})
 	assert.True(t, isRounded(c.branch.Do(t, "POST", "/v1/faces/compare", both).Number(t, "similarity")), "whether a comparison is rounded")
 }
@@ -106,8 +105,7 @@ func TestRightToVouchTakesTwoToGiveAndOneToTake(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	made := n.Home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"tablet","roles":["operator"]}`)).Want(t, 201)
 	auditor := n.Home.Key(t, access.Auditor)
-	second := n.Home.NewKey(t, access.TenantAdmin)
-	n.Clock.Advance(25 * time.Hour) // until then the second administrator is tied to the first
+	second := n.Home.Colleague(t)
 	limits := "/v1/clients/" + made.Text(t, "client.id") + "/limits"
 	grant := appliancetest.JSON(`{"may_vouch":true}`)
 
