@@ -23,7 +23,7 @@ func EmergencyCommand() cli.Command {
 		Manual: `
 Run it as root on a server of the cluster, while its node runs. It asks for the shares, one
 after another, and also unseals the node with them. Instead, --secret-file takes the
-backup's recovery secret, if that is older than the cooling-off period (a day by default).
+backup's recovery secret, if that is older than the cooling-off period of a day.
 
 It writes a profile with the roles platform_admin and tenant_admin, or with tenant_admin
 for another --tenant. The tenant's audit log records that, and every node raises the alarm

@@ -135,7 +135,7 @@ func describeRemovedStandby(*api.Backup) string {
 
 // noApprovers is the advice if nobody could promote a standby.
 const noApprovers = "no two API keys of platform administrators count as two people: create one for each person ('gatehouse client create'); " +
-	"a key counts apart from its creator's after the cooling-off period, 24 hours by default"
+	"a key counts apart from its creator's after the cooling-off period of a day"
 
 func describeStandbyInit(r *offline.StandbyInitResult, hsmArgs string) string {
 	text := fmt.Sprintf("The standby %s has its new backup and secret.\n", r.ID)

@@ -21,8 +21,8 @@ func RetentionCommands() []cli.Command {
 		Manual: `
 Prints the retention periods and any pending change to them. The periods define how long
 pictures, face templates and results are kept after the relationship with a person has
-ended. Until retention periods are set, data is kept indefinitely. Only the pictures of
-abandoned sessions are always deleted, after a day.
+ended. A live tenant takes nobody until it has these periods. The pictures of abandoned
+sessions are always deleted after a day.
 
 An approval starts the relationship, and it ends when you report that ('gatehouse subject
 relationship'). For somebody who has had none, the retention periods begin at the end of
