@@ -35,7 +35,7 @@ func TestSessionWaitsUntilTwoWaiveTheLists(t *testing.T) {
 	assert.Equal(t, "true", lists.Text(t, "approvals_stopped"), "approvals_stopped")
 	assert.EqualValues(t, 1, lists.Number(t, "sessions_waiting"), "sessions_waiting")
 
-	root.Approve(t, officer.Do(t, "POST", "/v1/list-waiver", nil).Refused(t, "awaits-approval"))
+	second.Approve(t, officer.Do(t, "POST", "/v1/list-waiver", nil).Refused(t, "awaits-approval"))
 	decided := teller.Do(t, "GET", session+"?wait=30s&until=final", nil).Want(t, 200)
 	assert.Equal(t, "approved", decided.Text(t, "state"), "state under the waiver")
 
