@@ -19,8 +19,8 @@ func clusterJoinCommand() cli.Command {
 Joins the cluster that issued TOKEN ('gatehouse cluster invite'). DIR must be new or
 empty. The node presents the token over TLS, pinned to the cluster's own certificate
 authority, and receives a certificate and the cluster's keys. A key file unlocks these
-keys at each start. By default, the key file is DIR.seal, next to the data directory
-(see --seal-file). Move the key file to another storage medium. With --hsm-library,
+keys at each start. A live cluster refuses a key file on the data's disk, so name
+another with --seal-file. In a trial it may be DIR.seal. With --hsm-library,
 --hsm-token and --hsm-pin-file, the node gets an HSM slot and no key file; start it
 with the same flags.
 
