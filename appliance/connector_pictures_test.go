@@ -19,7 +19,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/appliance/base/access"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
 )
@@ -77,10 +76,7 @@ func TestConnectorReceivesPictures(t *testing.T) {
 	tried := r.app.Do(t, "POST", "/v1/connectors/test", appliancetest.JSON(map[string]string{"name": "live", "document": settings})).Want(t, 200)
 	assert.Equal(t, "failed", tried.Text(t, "signal.status"), "the test with a black picture: signal.status")
 	assert.NotEmpty(t, tried.Text(t, "sent.selfie"), "the test with a black picture: sent.selfie")
-	second := r.tenant.NewKey(t, access.TenantAdmin)
-	change := r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": settings})).Number(t, "waiting.change")
-	second.Do(t, "POST", "/v1/settings/approval",
-		appliancetest.JSON(map[string]any{"change": uint64(change), "approve": true})).Want(t, 200)
+	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": settings})).Want(t, 200)
 
 	reference, good := rand.Text(), appliancetest.Outcome(t, "approved")
 	verify := func(document []byte) *appliancetest.Response {

@@ -17,12 +17,12 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// A connector counts once two people agree, decides through the rules, and cannot be removed into a pass.
+// A connector decides through the rules, and cannot be removed into a pass.
 func TestAConnector(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
-	second, branch := r.tenant.NewKey(t, access.TenantAdmin), r.tenant.NewKey(t, access.Operator)
+	branch := r.tenant.NewKey(t, access.Operator)
 	var answer, asked atomic.Value
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
@@ -34,11 +34,6 @@ func TestAConnector(t *testing.T) {
 	}))
 	t.Cleanup(service.Close)
 	document := func(text string) *appliancetest.Body { return appliancetest.JSON(map[string]string{"document": text}) }
-	approve := func(a *appliancetest.Response) {
-		t.Helper()
-		second.Do(t, "POST", "/v1/settings/approval", appliancetest.JSON(map[string]any{"change": uint64(a.Number(t, "waiting.change")), "approve": true})).
-			Want(t, 200)
-	}
 	verify := func(says, state string) (forStaff, forBranch string) {
 		t.Helper()
 		answer.Store(says)
@@ -67,9 +62,8 @@ func TestAConnector(t *testing.T) {
 	tried := r.app.Do(t, "POST", "/v1/connectors/test", appliancetest.JSON(map[string]string{"name": "registry", "document": settings})).Want(t, 200)
 	want(string(tried.Body), true, `"status":"failed"`, "ERIKSSON")
 
-	proposed := r.app.Do(t, "POST", "/v1/settings", document(settings))
 	verify(`{"result":"fail"}`, "approved") // it does not count yet
-	approve(proposed)
+	r.app.Do(t, "POST", "/v1/settings", document(settings)).Want(t, 200)
 	staff, shown := verify(`{"result":"pass","score":612.125,"text":"known since 2009"}`, "approved")
 	want(staff, true, "connector.registry", "612.125", "known since 2009")
 	want(shown, false, "612.125", "known since 2009")
@@ -94,13 +88,7 @@ func TestAConnector(t *testing.T) {
 	want(dropped, true, "add another secret first")
 	want(dropped, false, "wait until")
 	undo("rules").Want(t, 200)
-	proposed = undo("settings")
-	r.app.Do(t, "POST", "/v1/rules", document(rules)).Want(t, 200) // while the removal waits for its approval
-	late := second.Do(t, "POST", "/v1/settings/approval",
-		appliancetest.JSON(map[string]any{"change": uint64(proposed.Number(t, "waiting.change")), "approve": true}))
-	want(string(late.Body), true, "the active rules use the connector registry")
-	undo("rules").Want(t, 200)
-	approve(proposed)
+	undo("settings").Want(t, 200)
 
 	leaves := r.tenant.Leaves(t)
 	n := appliancetest.Counts(leaves)
@@ -108,4 +96,22 @@ func TestAConnector(t *testing.T) {
 	assert.Equal(t, 4, n["connector.query"], "audit events: Counts[connector.query]")
 	assert.Equal(t, 2, n["connector.test"], "audit events: Counts[connector.test]")
 	want(fmt.Sprint(leaves), false, "token=x", "known since 2009", "612.125", "whsec_")
+}
+
+// A change replaces the settings only when it is approved, so the rules of that time must do without a connector that it removes.
+func TestAConnectorThatCameIntoUseIsNotRemoved(t *testing.T) {
+	t.Parallel()
+	bank := appliancetest.NodeOf(t).Tenant(t)
+	change := func(kind, text string) *appliancetest.Response {
+		return bank.Admin.Do(t, "POST", "/v1/"+kind, appliancetest.JSON(map[string]string{"document": text}))
+	}
+	colleague := bank.Colleague(t)
+	bank.Admin.Do(t, "POST", "/v1/connectors/secrets", appliancetest.JSON(`{"name":"registry"}`)).Want(t, 201)
+	colleague.Approve(t, change("settings", "format: 1\nconnectors: [{name: registry, url: 'https://registry.bank.example', send: [surname]}]"))
+
+	removal := change("settings", "format: 1")
+	colleague.Approve(t, change("rules", `{format: 1, name: bank, version: "1", extends: default, rules: [
+		{id: gone, when: 'failed("connector.registry")', outcome: rejected, reason: registry.gone, text: gone}]}`))
+	late := colleague.Do(t, "PUT", "/v1/approvals/"+removal.Text(t, "proposal"), nil)
+	assert.Contains(t, string(late.Body), "the active rules use the connector registry", "the late approval")
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
@@ -46,8 +47,9 @@ func TestBackupNeedsFourEyes(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
+	n.Home.Colleague(t)
 	first, second := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)
-	n.Tenant(t).Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(`{"document":"{format: 1, changes: {second_person: true}}"}`)).Want(t, 200)
+	enableBackup(t, n, t.TempDir(), t.TempDir()) // the first one, before any real person, takes one administrator
 	newSecret := func() string {
 		s, err := backup.NewSecret(rand.Reader)
 		require.NoError(t, err)
@@ -84,4 +86,9 @@ func TestBackupNeedsFourEyes(t *testing.T) {
 			first.Do(t, "PUT", change.path, change.body).Want(t, 200) // the same targets and secret expose nothing
 		}
 	}
+
+	stop := first.Do(t, "DELETE", "/v1/backup", nil).Refused(t, "awaits-approval")
+	assert.Equal(t, "true", first.Do(t, "GET", "/v1/backup", nil).Text(t, "enabled"), "whether the backup runs on")
+	second.Approve(t, stop)
+	assert.Equal(t, "false", first.Do(t, "GET", "/v1/backup", nil).Text(t, "enabled"), "whether it runs after the approval")
 }

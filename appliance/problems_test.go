@@ -12,7 +12,6 @@ import (
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/testwait"
 )
@@ -50,13 +49,14 @@ func TestAcknowledgeEmergencyAccess(t *testing.T) {
 		return n.As(c.Do(t, "POST", "/v1/clients", body).Want(t, 201).Text(t, "key"))
 	}
 	acknowledge(t, root, alarm).Refused(t, "cluster-state")
+	colleague := n.Home.Colleague(t)
 
 	emergency := issue("")
-	successor := createdBy(createdBy(emergency))
+	successor := createdBy(emergency)
 	n.Clock.Advance(6 * 24 * time.Hour)
 	acknowledge(t, emergency, alarm).Refused(t, "forbidden")
 	acknowledge(t, successor, alarm).Refused(t, "forbidden")
-	acknowledge(t, n.Home.NewKey(t, access.TenantAdmin), alarm).Refused(t, "forbidden")
+	acknowledge(t, colleague, alarm).Refused(t, "forbidden")
 	acknowledge(t, bank.Admin, alarm).Refused(t, "cluster-state")
 	acknowledge(t, root, alarm).Want(t, 200)
 	assert.False(t, sees(root), "the alarm is listed after the acknowledgement")

@@ -76,7 +76,7 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 		return strings.HasPrefix(f.Name, kept+"/") && f.UncompressedSize64 == uint64(len(p.Document))
 	}), "want a match in File: %v", z)
 	one.Do(t, "DELETE", "/v1/subjects/"+witness+"?reason=subject_request", nil).Refused(t, "on-hold")
-	one.Do(t, "DELETE", "/v1/holds/"+witness, nil).Want(t, 200)
+	home.NewKey(t, access.Compliance).Approve(t, one.Do(t, "DELETE", "/v1/holds/"+witness, nil))
 	if pass(time.Minute); files() != 0 {
 		t.Errorf("%d files are left after the hold", files())
 	}

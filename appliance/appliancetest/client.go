@@ -38,6 +38,7 @@ type Tenant struct {
 
 	keys      map[string]*Client
 	colleague *Client // the second administrator, once there is one
+	isFree    bool    // its proposals take effect at once
 }
 
 // Response is an HTTP response whose body has been read.
@@ -271,7 +272,12 @@ func (n *Node) setUp(t testing.TB) *Tenant {
 
 func (n *Node) enrolled(t testing.TB, a *Response) *Tenant {
 	t.Helper()
-	return &Tenant{ID: a.Text(t, "tenant"), Admin: &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n}, keys: map[string]*Client{}}
+	return &Tenant{
+		ID:     a.Text(t, "tenant"),
+		Admin:  &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n},
+		keys:   map[string]*Client{},
+		isFree: n.config.AcceptSpecimens,
+	}
 }
 
 // Tenant creates another tenant.
@@ -283,7 +289,9 @@ func (n *Node) Tenant(t testing.TB) *Tenant {
 // TestTenant creates a test tenant of the given kind: specimens or load.
 func (n *Node) TestTenant(t testing.TB, kind string) *Tenant {
 	t.Helper()
-	return n.tenant(t, map[string]string{"organisation": t.Name(), "name": "administrator", "test": kind})
+	made := n.tenant(t, map[string]string{"organisation": t.Name(), "name": "administrator", "test": kind})
+	made.isFree = true
+	return made
 }
 
 func (n *Node) tenant(t testing.TB, request map[string]string) *Tenant {
@@ -329,6 +337,23 @@ func (n *Tenant) clientWithKey(t testing.TB, key string) *Client {
 	var all api.Clients
 	n.Admin.Do(t, "GET", "/v1/clients?limit=200", nil).Want(t, 200).JSON(t, &all)
 	return &Client{Key: key, ID: all.Clients[len(all.Clients)-1].Id, node: n.Admin.node}
+}
+
+// Invite invites a user, and returns their id and the path of their link.
+func (n *Tenant) Invite(t testing.TB, name string, roles ...access.Role) (user, link string) {
+	t.Helper()
+	if slices.Contains(roles, access.TenantAdmin) && !n.isFree { // later proposals need an approver with a key
+		n.Colleague(t)
+	}
+
+	a := n.Admin.Do(t, "POST", "/v1/users", JSON(map[string]any{"name": name, "roles": roles}))
+	if a.Problem(t) != "awaits-approval" {
+		return a.Want(t, 201).Text(t, "id"), a.Text(t, "link")
+	}
+	n.Approve(t, a)
+	var all api.Users
+	n.Admin.Do(t, "GET", "/v1/users?limit=200", nil).Want(t, 200).JSON(t, &all)
+	return all.Users[len(all.Users)-1].Id, a.Text(t, "secret")
 }
 
 // Colleague returns the tenant's second administrator, and creates one if there is none. From then on, acts take two people.

@@ -30,6 +30,11 @@ func (a *applier) noteEmergency() error {
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
+func (a *applier) isEmergencyActor() bool {
+	c, _ := db.LoadOptional[command.Client](a, table.Clients, table.Key(a.Tenant, a.Actor.GetId())) // the next use of the row reports damage
+	return c.GetEmergencySecretNs() != 0
+}
+
 // personsBehind returns a credential's holder, and then its issuers after a time. unproven is set if one of them is an
 // emergency credential whose secret was made after that time: its holder may be the administrator who made the secret.
 func (a *applier) personsBehind(id string, ns int64) (persons []string, unproven bool, err error) {

@@ -99,6 +99,8 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 			return "", rule.Refuse(ApproverTooNew)
 		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven != alsoUnproven:
 			return "", rule.Refuse(ApproverRelated)
+		case unproven && hasSafeDefaults(a): // both stem from an emergency access that one person may have arranged
+			return "", rule.Refuse(ApproverRelated)
 		}
 		if i := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); i >= 0 {
 			creator = ours[i]
@@ -200,10 +202,11 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 // actorAsIssuer returns the actor as the issuer of a credential with these roles, or nil if none is to be recorded. What two people
 // have approved needs no cooling-off, and neither does the second administrator, whom nobody could approve.
 func (a *applier) actorAsIssuer(roles ...string) *command.Issuer {
-	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approver != nil || isFree(a, a.Tenant) {
+	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approver != nil {
 		return nil
 	}
-	if isLive(a, a.Tenant) && !takesTwo(a, a.Tenant) && slices.Contains(roles, TenantAdmin) {
+	isSecondAdmin := isLive(a, a.Tenant) && !takesTwo(a, a.Tenant) && slices.Contains(roles, TenantAdmin)
+	if (isSecondAdmin || isFree(a, a.Tenant)) && !a.isEmergencyActor() {
 		return nil
 	}
 	return &command.Issuer{Id: a.Actor.Id, AtNs: a.MonotonicTime()}

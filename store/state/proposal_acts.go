@@ -32,13 +32,15 @@ func actIf(applies bool, kind ProposalKind, object string) act {
 func (a *applier) classify(payload proto.Message) (act, error) {
 	switch p := payload.(type) {
 	case *command.CreateClient: // an emergency credential rests on the shares or the recovery secret instead
-		return actIf(p.Client.GetEmergencySecretNs() == 0 && isPowerfulClient(p.Client), ProposedClient, p.Client.GetName()), nil
+		isRescue := p.Client.GetEmergencySecretNs() != 0 || a.replacesAdministrator(p.Client.GetRoles())
+		return actIf(isPowerfulClient(p.Client) && !isRescue, ProposedClient, p.Client.GetName()), nil
 	case *command.RotateClientKey:
 		c, err := db.LoadOptional[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
-		return actIf(len(p.Key) > 0 && p.Client != a.Actor.Id && isPowerfulClient(c), ProposedClientKey, p.Client), err
+		isForAnother := len(p.Key) > 0 && p.Client != a.Actor.Id
+		return actIf(isForAnother && isPowerfulClient(c) && !a.replacesAdministrator(c.Roles), ProposedClientKey, p.Client), err
 	case *command.SaveUser:
 		old, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User.GetId()))
-		return actIf(p.Login == nil && grantsPower(old, p.User), ProposedUser, p.User.GetId()), err
+		return actIf(p.Login == nil && grantsPower(old, p.User) && !a.replacesAdministrator(p.User.Roles), ProposedUser, p.User.GetId()), err
 	case *command.SetProvider:
 		old, err := db.LoadOptional[command.Provider](a, table.Providers, table.Key(a.Tenant))
 		return actIf(p.Provider != nil && !isSameProvider(old, p.Provider), ProposedProvider, ""), err
@@ -71,6 +73,13 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 		return act{ProposedUnblocking, p.Blocked}, nil
 	}
 	return act{}, nil
+}
+
+// replacesAdministrator reports whether an emergency credential gives somebody an administrator's role. It does that alone,
+// because all administrators may be lost. The new one is tied to it for the cooling-off period.
+func (a *applier) replacesAdministrator(roles []string) bool {
+	isAdministrator := slices.Contains(roles, TenantAdmin) || slices.Contains(roles, PlatformAdmin)
+	return isAdministrator && a.isEmergencyActor()
 }
 
 // decides reports whether a role can vote on a case, change what decides, or grant such a role.

@@ -169,14 +169,27 @@ func TestRevokingTheColleagueDoesNotLeaveOneInCharge(t *testing.T) {
 	w.ok(by("cli_1", w.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: "cli_2"})))
 	first := w.newClient("cli_1", "cli_3", state.TenantAdmin)
 	require.NotEmpty(t, w.ok(first).Proposal, "the proposal of another administrator")
+}
 
-	rescue := client("ten_a", "cli_rescue", state.TenantAdmin)
-	rescue.EmergencySecretNs = w.now - 30*day
-	emergency := w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: rescue})
-	emergency.Actor = &command.Actor{Type: "node", Id: "nod_a"}
-	w.ok(emergency)
-	w.ok(w.sentBy("cli_rescue", first))
-	assert.True(t, w.hasClient("cli_3"), "whether emergency access has replaced the administrator")
+func TestEmergencyAccessReplacesLostAdministrators(t *testing.T) {
+	for name, age := range map[string]int64{"old shares": 30 * day, "new shares": 0} {
+		w := twoAdministrators(t)
+		rescue := client("ten_a", "cli_rescue", state.TenantAdmin)
+		rescue.EmergencySecretNs = w.now - age
+		emergency := w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: rescue})
+		emergency.Actor = &command.Actor{Type: "node", Id: "nod_a"}
+		w.ok(emergency)
+
+		for _, id := range []string{"cli_3", "cli_4"} {
+			assert.Empty(t, w.ok(w.newClient("cli_rescue", id, state.TenantAdmin)).Proposal, "%s: the proposal of an administrator", name)
+		}
+		assert.NotEmpty(t, w.ok(w.newClient("cli_rescue", "cli_5", "reviewer")).Proposal, "%s: the proposal of a reviewer", name)
+
+		first := w.newClient("cli_3", "cli_6", "reviewer")
+		w.ok(first)
+		w.do(w.sentBy("cli_4", first))
+		assert.Equal(t, age != 0, w.hasClient("cli_6"), "%s: whether the new administrators count as two", name)
+	}
 }
 
 func TestAnApprovedCredentialNeedsNoCoolingOff(t *testing.T) {

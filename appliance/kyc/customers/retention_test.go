@@ -34,8 +34,10 @@ func TestPeriodsOutOfRangeAreRefused(t *testing.T) {
 	}
 }
 
-func TestFirstPeriodsNeedASecondApprover(t *testing.T) {
-	s, ctx := customers.NewRetention(kyctest.New(t).Store), t.Context()
+func TestFirstPeriodsNeedASecondApproverOnceThereAreCustomers(t *testing.T) {
+	c := kyctest.New(t)
+	c.NewDecidedSession(state.Approved, nil)
+	s, ctx := customers.NewRetention(c.Store), t.Context()
 	r, err := s.Propose(ctx, officer, customers.DefaultPeriods())
 	if err != nil || r.Periods != nil || !proto.Equal(r.Next, customers.DefaultPeriods()) {
 		t.Fatalf("after the proposal: %v, %v", r, err)

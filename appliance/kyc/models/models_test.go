@@ -177,7 +177,7 @@ func TestLoneAdministratorIsToldHowToFindAnApprover(t *testing.T) {
 	w.Do(command.Type_CREATE_CLIENT, kyctest.Bank, &command.CreateClient{Client: &command.Client{Id: "cli_ben", Tenant: kyctest.Bank}})
 	w.must(w.importPack(models.Source{Name: "new"}))
 	w.must(w.take("admin", state.StepPromote)) // who has created ben
-	w.refused(w.take("ben", state.StepPromote), "two colleagues", "24 hours")
+	w.refused(w.take("ben", state.StepPromote), "another platform administrator")
 	w.Advance(25 * time.Hour)
 	w.must(w.take("ben", state.StepPromote))
 	w.want(state.StagePromoted, "retire")

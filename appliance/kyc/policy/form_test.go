@@ -57,6 +57,7 @@ func TestEverySettingHasAField(t *testing.T) {
 		}
 	}
 	retired := []string{"api/minimum_version", "screening/closed_to_operators", "screening/require_rationale", "screening/second_person_for_exact_hits"}
+	retired = append(retired, "changes/second_person", "four_eyes/cooling_off_hours", "four_eyes/refuse_same_creator")
 	want := slices.DeleteFunc(settingPaths(reflect.TypeFor[policy.Settings](), ""), func(path string) bool { return slices.Contains(retired, path) })
 	for _, origin := range ruleset.PresenceOrigins() { // they are the keys of one field
 		have = append(have, "minimum_presence/"+origin)
@@ -82,7 +83,6 @@ minimum_presence: {capture_link: attended, branch: attended, paper: photo, phone
 capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}},
   other_consent_versions: [Paper-7, "2"], refuse_unknown_consent: true}
 require_chip: [{type: passport, issuers: [AUT]}]
-four_eyes: {cooling_off_hours: 48, refuse_same_creator: true}
 connectors: [{name: registry, url: "https://r.bank.example/?a=1#b", send: [birth_date, surname], timeout_seconds: 9}]
 `
 	form, typed := newForm(t), map[string]policy.Rows{}

@@ -38,7 +38,6 @@ screening: {unavailable_after_days: 7, required: [un], without: [debtors], alert
 webhooks:
   - {url: "https://branch.bank.example/hooks", events: [session.decided]}
   - {url: "https://head.bank.example/hooks"}
-changes: {second_person: true}
 branding:
   name: Specimen Bank
   colour: "#14507a"
@@ -59,7 +58,6 @@ func around() *policy.Environment {
 func TestSettings(t *testing.T) {
 	s, _, err := policy.ReadSettings([]byte(everything), around())
 	require.NoError(t, err)
-	assert.True(t, s.Changes.Second, "Changes.Second")
 	assert.NotEmpty(t, s.Branding.Texts["en"]["document.expired"], "Branding.Texts[en][document.expired]")
 	assert.Len(t, s.Documents, 2, "Documents")
 }

@@ -51,15 +51,14 @@ func newVisitor(t testing.TB, n *appliancetest.Node) *person {
 // newUser invites a person through the API, follows the link and sets a password.
 func newUser(t testing.TB, n *appliancetest.Node, of *appliancetest.Tenant, name string, roles ...access.Role) *person {
 	t.Helper()
-	a := of.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(map[string]any{"name": name, "roles": roles})).Want(t, 201)
+	user, link := of.Invite(t, name, roles...)
 	p := newVisitor(t, n)
 	p.name, p.tenant = name, of.ID
-	link := strings.TrimPrefix(a.Text(t, "link"), "https://"+n.Address())
 	if page := p.get(t, link).want(t, 200).page; !strings.Contains(page, html.EscapeString(name)) {
 		t.Fatalf("the invitation is not for %q:\n%s", name, page)
 	}
 	p.post(t, link, nil).want(t, 303)
-	p.setPassword(t, "p"+strings.ToLower(a.Text(t, "id")[20:]))
+	p.setPassword(t, "p"+strings.ToLower(user[20:]))
 	return p
 }
 

@@ -234,7 +234,7 @@ func TestSealed(t *testing.T) {
 func TestEveryActIsInTheLog(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Port())
+	n := appliancetest.Start(t, appliancetest.Port(), appliancetest.Trial()) // so that one person can do every act
 	all := n.Home.NewKey(t, access.Roles()...)
 	have := appliancetest.UnknownIDs()
 	have["client"], have["tenant"] = n.Home.NewKey(t, access.Monitor).ID, n.Home.ID
@@ -249,6 +249,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings", "approveTrust": // they need another node or person
 			continue
 		case "approveBackupChange", "rejectBackupChange": // they need a proposal: TestBackupNeedsFourEyes
+			continue
+		case "approveProposal", "rejectProposal", "approveRetention", "withdrawRetention": // likewise: TestOneCallSettlesEveryKind
 			continue
 		case "acknowledgeAlarm": // it needs an alarm: TestAcknowledgeEmergencyAccess
 			continue
@@ -291,8 +293,6 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			have["monitored"] = all.Monitored(t)
 		case "setHold":
 			have["held"] = have["subject"]
-		case "approveRetention": // of somebody else
-			n.Home.NewKey(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 		}
 		all.Prepare(t, r, have["case"])
 		if strings.HasPrefix(r.Path, "/v1/lists/") {

@@ -201,7 +201,8 @@ func TestExamples(t *testing.T) {
 	send(admin, "deleteUser", map[string]string{"user": clerk}).Want(t, 409)           // the account is not disabled
 	send(staff, "reviewCustomer", map[string]string{"subject": somebody}).Want(t, 400) // the customer was never verified
 	have := map[string]string{"tenant": tenant, "client": made.Text(t, "client.id"), "subject": somebody, "held": somebody, "user": user, "member": self}
-	all := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "all", "roles": access.Roles()})).Want(t, 201).Text(t, "key"))
+	roles := slices.DeleteFunc(access.Roles(), func(r access.Role) bool { return r == access.TenantAdmin }) // acts would then take two
+	others := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "all", "roles": roles})).Want(t, 201).Text(t, "key"))
 	for _, r := range access.Routes() {
 		if sent[r.Operation] || r.Operation == "unsealNode" || example(doc, r) == nil {
 			continue
@@ -211,7 +212,11 @@ func TestExamples(t *testing.T) {
 			params[m[1]], known = cmp.Or(have[m[1]], appliancetest.UnknownIDs()[m[1]], "nothing"), known && have[m[1]] != ""
 		}
 		// The client checks that the description lists the status.
-		a := send(all, r.Operation, params)
+		sender := others
+		if slices.Equal(r.Roles, []access.Role{access.TenantAdmin}) {
+			sender = admin
+		}
+		a := send(sender, r.Operation, params)
 		if a.Status >= 300 {
 			require.False(t, known, "%s: known", r.Operation)
 			assert.Equal(t, 404, a.Status, "%s: Status: %s", r.Operation, a.Body)

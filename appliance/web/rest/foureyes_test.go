@@ -1,8 +1,6 @@
 package rest_test
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,36 +13,24 @@ import (
 	"gatehouse/store/testtier"
 )
 
-func approvalBody(t *testing.T, proposed *appliancetest.Response) *appliancetest.Body {
-	t.Helper()
-	return appliancetest.JSON(fmt.Sprintf(`{"change":%.0f,"approve":true}`, proposed.Want(t, 200).Number(t, "waiting.change")))
-}
-
+// The first administrator has made these credentials alone, so they are tied to their creator for a day.
 func TestFourEyesRefusalsSayWhy(t *testing.T) {
 	t.Parallel()
 	_, home := newTenant(t)
-	one, sibling := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
-	one.Do(t, "POST", "/v1/settings", document("format: 1\nfour_eyes: {cooling_off_hours: 1}\n")).Refused(t, "bad-document")
-	one.Do(t, "POST", "/v1/settings", document("format: 1\nfour_eyes: {cooling_off_hours: 48, refuse_same_creator: true}\n")).Want(t, 200)
-	loosen := approvalBody(t, one.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)))
+	one := home.NewKey(t, access.Compliance)
 	periods := appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)
+	one.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 	one.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
 	for says, second := range map[string]*appliancetest.Client{
-		"or the other way round": home.Admin, "refuse_same_creator": sibling, "created after the proposal": home.NewKey(t, access.Compliance),
+		"or the other way round":     home.Admin,
+		"created after the proposal": home.NewKey(t, access.Compliance),
 	} {
-		var waiting api.PendingApprovals
-		second.Do(t, "GET", "/v1/approvals", nil).Want(t, 200).JSON(t, &waiting)
-		require.Len(t, waiting.Approvals, 2, "proposals")
-		for _, listed := range waiting.Approvals {
-			require.False(t, listed.MayApprove, "may_approve of %s, refused with %q", listed.Kind, says)
-			assert.Contains(t, *listed.WhyNot, "you cannot be the second person", "why_not of %s", listed.Kind)
-		}
+		listed := onlyApproval(t, second)
+		require.False(t, listed.MayApprove, "may_approve, refused with %q", says)
+		assert.Contains(t, *listed.WhyNot, says, "why_not")
 
-		for path, body := range map[string]*appliancetest.Body{"/v1/settings/approval": loosen, "/v1/retention/approve": periods} {
-			if a := second.Do(t, "POST", path, body).Refused(t, "second-person"); !strings.Contains(string(a.Body), says) {
-				t.Errorf("%s: %s, want %q", path, a.Body, says)
-			}
-		}
+		refusal := second.Do(t, "POST", "/v1/retention/approve", periods).Refused(t, "second-person")
+		assert.Contains(t, string(refusal.Body), says, "the refusal")
 	}
 }
 
@@ -61,6 +47,7 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 	assert.Equal(t, other.ID, a.Text(t, "undo.proposed_by"), "undo.proposed_by")
 	assert.NotEmpty(t, a.Text(t, "active.id"), "active.id")
 
+	one.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 	one.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)).Want(t, 200)
 	var first, second api.PendingApprovals
 	one.Do(t, "GET", "/v1/approvals?limit=1", nil).Want(t, 200).JSON(t, &first)
@@ -82,7 +69,7 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 	assert.Empty(t, a.Text(t, "undo"), "undo")
 	assert.Empty(t, a.Text(t, "active"), "active")
 	n := appliancetest.Counts(home.Leaves(t))
-	assert.Equal(t, 2, n["config.propose"], "proposals in the log: one undo, and the periods")
+	assert.Equal(t, 3, n["config.propose"], "proposals in the log: one undo, and two sets of periods")
 	assert.Equal(t, 1, n["list.rollback"], "Counts[list.rollback]")
 }
 

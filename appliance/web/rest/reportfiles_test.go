@@ -151,7 +151,7 @@ func TestSecurityReport(t *testing.T) {
 		if !platform {
 			require.Len(t, r.Accounts.Users, 1, "Accounts.Users: %s", a.Body)
 			assert.Equal(t, "21", r.Settings.Tenant["minimum_age"], "Settings.Tenant[minimum_age]")
-			assert.Equal(t, "24", r.Settings.Tenant["four_eyes.cooling_off_hours"], "Settings.Tenant[four_eyes.cooling_off_hours]")
+			assert.Equal(t, "24", r.Settings.Tenant["review.monitoring_hours"], "a setting at its default")
 		}
 		page := auditor.Do(t, "GET", "/v1/reports/iso27001?format=html", nil).Want(t, 200).Body
 		for _, secret := range []string{not.ID, not.Admin.ID, auditor.Key, "token-4711"} {

@@ -38,8 +38,10 @@ func TestRetentionTakesTwo(t *testing.T) {
 		return c.Do(t, "POST", "/v1/retention/approve", appliancetest.JSON(body))
 	}
 	approve(other, five).Refused(t, "no-proposal")
-	a := put(one, five).Want(t, 200)
-	assert.Empty(t, a.Text(t, "periods"), "periods")
+	a := put(one, `{"pictures":72,"templates":72,"results":72}`).Want(t, 200)
+	assert.Equal(t, "72", a.Text(t, "periods.pictures"), "the first periods")
+	a = put(one, five).Want(t, 200)
+	assert.Equal(t, "72", a.Text(t, "periods.pictures"), "the periods while shorter ones wait")
 	assert.Equal(t, one.ID, a.Text(t, "proposal.proposed_by"), "proposal.proposed_by")
 	put(other, two).Refused(t, "proposal-pending")
 	approve(one, five).Refused(t, "second-person")
