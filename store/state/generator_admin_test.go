@@ -252,7 +252,9 @@ func (g *generator) authorityMove() {
 		c.EmergencySecretNs = 1
 		g.step(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: c}))
 	case 0:
-		g.step(g.command(command.Type_SET_BRANCH, "ten_a", &command.SetBranch{Client: "cli_r2", Branch: oneOf(g, "", "Harbour"), OwnBranch: new(g.oneIn(2))}))
+		limits := &command.SetBranch{Client: "cli_r2", Branch: oneOf(g, "", "Harbour"), OwnBranch: new(g.oneIn(2))}
+		limits.MayVouch = new(!*limits.OwnBranch)
+		g.step(g.command(command.Type_SET_BRANCH, "ten_a", limits))
 	case 1:
 		g.step(g.save("usr_1", func(p *command.SaveUser) { p.User.Roles = []string{oneOf(g, "reviewer", state.TenantAdmin)} }))
 	case 2:
