@@ -73,7 +73,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 		}
 		a := verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Muller, Hans","birth_date":"1974-08-12"}`), passport)
 		assert.Equal(t, "visual", a.Text(t, "decision.assurance.document"), "assurance: decision.assurance.document")
-		assert.Equal(t, "photo", a.Text(t, "decision.assurance.presence"), "assurance: decision.assurance.presence")
+		assert.Equal(t, "attended", a.Text(t, "decision.assurance.presence"), "assurance: decision.assurance.presence")
 		a = verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Marta Lindqvist","birth_date":"1974-12-08"}`), passport,
 			"subject.expected_name.failed", "subject.expected_birth.failed")
 		result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
@@ -98,7 +98,9 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 	})
 
 	t.Run("a known customer", func(t *testing.T) {
-		c := staff(n.Tenant(t))
+		home := n.Tenant(t)
+		reviewer := home.Key(t, access.Reviewer, access.Compliance)
+		c := staff(home)
 		renamed := drawPassport(t, "LINDQVIST", "HANS PETER", born)
 		first := verifyExpectingRules(t, c, appliancetest.Request("1"), passport)
 		verifyExpectingRules(t, c, appliancetest.Request("1"), drawPassport(t, "MÜLLER", "HANS PETER", born.AddDate(3, 0, 0)), "subject.same_identity.failed")
@@ -109,8 +111,8 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 			t.Errorf("the earlier session is %q", got)
 		}
 		// Once a reviewer has approved the new name, it is the one on file.
-		c.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/claim", nil).Want(t, 200)
-		c.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
+		reviewer.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/claim", nil).Want(t, 200)
+		reviewer.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
 		verifyExpectingRules(t, c, appliancetest.Request("1"), renamed)
 	})
 

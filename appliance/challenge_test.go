@@ -51,9 +51,14 @@ func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c ac
 	require.NoError(t, err)
 }
 
-// requestWithLink returns a request for a session with consent and a capture link.
+// remoteRequest returns a request for a session in which nobody claims the customer's presence.
+func remoteRequest(reference string) string {
+	return strings.Replace(appliancetest.Request(reference), `"branch"`, `"web"`, 1)
+}
+
+// requestWithLink returns a remoteRequest with a capture link.
 func requestWithLink(reference string) *appliancetest.Body {
-	return appliancetest.JSON(strings.Replace(appliancetest.Request(reference), "{", `{"capture":{},`, 1))
+	return appliancetest.JSON(strings.Replace(remoteRequest(reference), "{", `{"capture":{},`, 1))
 }
 
 // assertPresence submits pictures, and checks the presence and the rules that held.
@@ -86,7 +91,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 		require.NoError(t, err)
 		return frames
 	})
-	assertPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "presence.sufficient.failed")
+	assertPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "duty.presence.vouched")
 	at := "/v1/cases/" + c.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "case")
 	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"liveness_frame_1"}]}`)).Refused(t, "evidence-missing")
@@ -150,7 +155,7 @@ func TestPresence(t *testing.T) {
 
 	uploaded := create(requestWithLink("uploaded"))
 	c.Put(t, uploaded, "liveness_frame_1", good).Want(t, 200)
-	assertPresence(t, c, uploaded, good, good, "photo", "presence.sufficient.failed")
+	assertPresence(t, c, uploaded, good, good, "photo", "duty.presence.vouched")
 
 	passed := create(requestWithLink("passed"))
 	takeChallenge(t, n, in, callerOf(home, c), passed, showing(good))
@@ -160,7 +165,7 @@ func TestPresence(t *testing.T) {
 	for range 3 {
 		takeChallenge(t, n, in, callerOf(home, c), failed, showing(appliancetest.Outcome(t, "liveness.doubtful")))
 	}
-	assertPresence(t, c, failed, good, good, "photo", "presence.challenge.failed", "presence.sufficient.failed")
+	assertPresence(t, c, failed, good, good, "photo", "presence.challenge.failed", "duty.presence.vouched")
 	path := "/v1/sessions/" + failed
 	for _, part := range []string{"/result", "/report"} {
 		if a := c.Do(t, "GET", path+part, nil, "Purpose: review").Want(t, 200); bytes.Count(a.Body, []byte("wrong_movement")) != 3 {
@@ -178,17 +183,18 @@ func TestPresence(t *testing.T) {
 	require.NoError(t, err, "after a reviewer has asked for another selfie")
 	assert.Equal(t, 3, st.TriesLeft, "after a reviewer has asked for another selfie: TriesLeft")
 
-	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "photo")
-	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: attended}\n"})
+	assertPresence(t, c, create(appliancetest.JSON(remoteRequest("alone"))), good, good, "photo", "duty.presence.vouched")
+	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("at the counter"))), good, good, "attended")
+	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: challenge}\n"})
 	if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); strings.Count(a.Text(t, "differences"), "presence.insufficient") != 1 {
 		t.Errorf("dry run: %s", a.Body)
 	}
 	c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {web: video}\n"})).Refused(t, "bad-document")
 	c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
-	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "photo", "presence.sufficient.failed")
-	attended := create(appliancetest.JSON(strings.Replace(appliancetest.Request("attended"), "{", `{"attended":true,`, 1)))
+	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("strict"))), good, good, "attended", "presence.sufficient.failed")
+	attended := create(appliancetest.JSON(strings.Replace(remoteRequest("attended"), "{", `{"attended":true,`, 1)))
 	assertPresence(t, c, attended, good, good, "attended")
-	later := create(appliancetest.JSON(appliancetest.Request("later")))
+	later := create(appliancetest.JSON(remoteRequest("later")))
 	for range 2 {
 		c.Do(t, "PUT", "/v1/sessions/"+later+"/attendance", nil).Want(t, 200)
 	}

@@ -218,7 +218,7 @@ func (r *simulation) testReviewerDecision(t *testing.T) {
 
 // testMatches checks that an alert, a duplicate and a blocklist match need no preparation, and can be decided.
 func (r *simulation) testMatches(t *testing.T) {
-	reviewers := []*appliancetest.Client{r.app, r.tenant.Key(t, access.Reviewer, access.Compliance)}
+	reviewers := []*appliancetest.Client{r.tenant.Key(t, access.Compliance), r.tenant.Key(t, access.Reviewer, access.Compliance)}
 	for _, reason := range []string{"screening.hit", "duplicate.face", "blocklist.face"} {
 		id := r.submit(t, "approved", reason)
 		path := "/v1/cases/" + r.waitForState(t, id, "review").Text(t, "case")

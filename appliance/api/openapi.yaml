@@ -1835,7 +1835,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/ClientRequest"}
-            example: {name: "branch 17", roles: [operator]}
+            example: {name: "branch 17", roles: [operator], may_vouch: true}
       responses:
         "201": {description: Created; the key is shown only once, content: {application/json: {schema: {$ref: "#/components/schemas/Enrolled"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -5227,7 +5227,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/HitJudgement"}
-            example: {list: ofac-sdn, entry: "101", judgement: other}
+            example: {list: ofac-sdn, entry: "101", judgement: other, rationale: Another date of birth}
       responses:
         "200": {description: Kept, content: {application/json: {schema: {$ref: "#/components/schemas/Screening"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}

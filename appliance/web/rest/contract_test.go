@@ -160,7 +160,7 @@ func TestExamples(t *testing.T) {
 	staff := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"staff","roles":["operator","compliance"]}`)).Want(t, 201).Text(t, "key"))
 	for _, name := range []string{"one", "another"} { // the same face
 		p := appliancetest.Evidence(t)
-		staff.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, name, p.Document, p.Selfie)).Want(t, 200)
+		branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, name, p.Document, p.Selfie)).Want(t, 200)
 	}
 	watch := staff.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201)
 	listed := map[string]string{"list": "watch", "version": watch.Text(t, "waiting.id")}

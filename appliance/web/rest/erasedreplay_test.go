@@ -17,14 +17,18 @@ func TestReplayAfterErasure(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
-	c := home.Key(t, access.Operator, access.Reviewer, access.Compliance)
+	c, teller := home.Key(t, access.Reviewer, access.Compliance), home.Key(t, access.Operator, access.Reviewer)
 	p := appliancetest.Evidence(t)
 	createDuplicates(t, home, 0) // the same face is on file, so the sessions below go to review
 	replays := map[string]func() *appliancetest.Response{}
 	do := func(path string, body *appliancetest.Body) *appliancetest.Response {
 		t.Helper()
+		by := c
+		if strings.HasPrefix(path, "/v1/sessions") || strings.HasPrefix(path, "/v1/verifications") {
+			by = teller
+		}
 		replays[path] = func() *appliancetest.Response {
-			a, err := c.Send(c.Request(t, "POST", path, body, "Idempotency-Key: "+path, purpose))
+			a, err := by.Send(by.Request(t, "POST", path, body, "Idempotency-Key: "+path, purpose))
 			require.NoError(t, err)
 			return a
 		}
@@ -34,8 +38,8 @@ func TestReplayAfterErasure(t *testing.T) {
 	}
 	made := do("/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("anna"), "{", `{"metadata":{"name":"Anna Example"},`, 1)))
 	id := made.Text(t, "id")
-	c.Put(t, id, "document_front", p.Document).Want(t, 200)
-	c.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	teller.Put(t, id, "document_front", p.Document).Want(t, 200)
+	teller.Put(t, id, "selfie", p.Selfie).Want(t, 200)
 	of := "/v1/cases/" + c.Decided(t, do("/v1/sessions/"+id+"/submit?wait=30s", nil)).Text(t, "case")
 	do("/v1/faces/search", faceForm(t, nil, "session", id))
 	do("/v1/cases/next", nil)
