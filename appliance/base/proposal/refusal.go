@@ -134,7 +134,8 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.NotFound, "the session has no finding to dismiss").
 			WithAdvice("name the session in which the finding came up; judge an alert in its case, and remove an entry from the blocklist")
 	case state.OwnSession:
-		return problem.New(problem.SecondPerson, "you have sent this session, so you cannot decide it, clear its alerts or dismiss its finding").WithAdvice("ask a colleague")
+		return problem.New(problem.SecondPerson, "you have sent this session, so you cannot decide it, clear its alerts or dismiss its finding").
+			WithAdvice("ask a colleague")
 	case state.NeedsCompliance:
 		return problem.New(problem.Forbidden, "only compliance can judge this finding").WithAdvice("ask a member of compliance")
 	case state.HeldByOtherFinding:

@@ -104,7 +104,8 @@ func TestJoinedPEPCaseInResponses(t *testing.T) {
 	var found struct {
 		Hits []struct{ Category, Group string }
 	}
-	postToCase(t, officer, first, "hits", map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "somebody else"}).Want(t, 200).JSON(t, &found)
+	judgement := map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "somebody else"}
+	postToCase(t, officer, first, "hits", judgement).Want(t, 200).JSON(t, &found)
 	require.Len(t, found.Hits, 1, "hits")
 	assert.Equal(t, "pep", found.Hits[0].Category, "category")
 	assert.NotEmpty(t, found.Hits[0].Group, "group")

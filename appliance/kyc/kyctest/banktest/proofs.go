@@ -40,7 +40,8 @@ func (registry) Ask(_ context.Context, _ access.Caller, _ *command.Session, all 
 }
 
 // WalletSettings accepts wallets. A teller must upload the selfie, because a challenge cannot be simulated.
-const WalletSettings = `wallet: {attributes: [family_name, given_name, birthdate, picture, personal_administrative_number, nationalities, place_of_birth, address]}
+const WalletSettings = `wallet:
+  attributes: [family_name, given_name, birthdate, picture, personal_administrative_number, nationalities, place_of_birth, address]
 `
 
 const captureBase = "https://bank.example/capture"
