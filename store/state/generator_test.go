@@ -283,8 +283,8 @@ func (g *generator) windDown() {
 		blocked, _ = v.Blocklist("ten_a", "", 1000)
 	})
 	insist := func(next func() *command.Command) { // a reused idempotency key may get in the way
-		for a := g.step(next()); a.Replay != nil; {
-			a = g.step(next())
+		for try, a := 0, g.step(next()); a.Replay != nil || a.Proposal != ""; try++ { // or it takes a second person
+			a = g.step(by(fmt.Sprint("cli_colleague_", try), next()))
 		}
 	}
 	for _, h := range holds {

@@ -205,7 +205,7 @@ func (a *applier) actorAsIssuer(roles ...string) *command.Issuer {
 	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approver != nil {
 		return nil
 	}
-	isSecondAdmin := isLive(a, a.Tenant) && !takesTwo(a, a.Tenant) && slices.Contains(roles, TenantAdmin)
+	isSecondAdmin := slices.Contains(roles, TenantAdmin) && a.mayAppointAlone()
 	if (isSecondAdmin || isFree(a, a.Tenant)) && !a.isEmergencyActor() {
 		return nil
 	}

@@ -32,15 +32,15 @@ func actIf(applies bool, kind ProposalKind, object string) act {
 func (a *applier) classify(payload proto.Message) (act, error) {
 	switch p := payload.(type) {
 	case *command.CreateClient: // an emergency credential rests on the shares or the recovery secret instead
-		isRescue := p.Client.GetEmergencySecretNs() != 0 || a.replacesAdministrator(p.Client.GetRoles())
-		return actIf(isPowerfulClient(p.Client) && !isRescue, ProposedClient, p.Client.GetName()), nil
+		isAlone := p.Client.GetEmergencySecretNs() != 0 || a.appointsAdministrator(p.Client.GetRoles())
+		return actIf(isPowerfulClient(p.Client) && !isAlone, ProposedClient, p.Client.GetName()), nil
 	case *command.RotateClientKey:
 		c, err := db.LoadOptional[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 		isForAnother := len(p.Key) > 0 && p.Client != a.Actor.Id
-		return actIf(isForAnother && isPowerfulClient(c) && !a.replacesAdministrator(c.Roles), ProposedClientKey, p.Client), err
+		return actIf(isForAnother && isPowerfulClient(c) && !a.appointsAdministrator(c.Roles), ProposedClientKey, p.Client), err
 	case *command.SaveUser:
 		old, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User.GetId()))
-		return actIf(p.Login == nil && grantsPower(old, p.User) && !a.replacesAdministrator(p.User.Roles), ProposedUser, p.User.GetId()), err
+		return actIf(p.Login == nil && grantsPower(old, p.User) && !a.appointsAdministrator(p.User.Roles), ProposedUser, p.User.GetId()), err
 	case *command.SetProvider:
 		old, err := db.LoadOptional[command.Provider](a, table.Providers, table.Key(a.Tenant))
 		return actIf(p.Provider != nil && !isSameProvider(old, p.Provider), ProposedProvider, ""), err
@@ -75,11 +75,11 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 	return act{}, nil
 }
 
-// replacesAdministrator reports whether an emergency credential gives somebody an administrator's role. It does that alone,
-// because all administrators may be lost. The new one is tied to it for the cooling-off period.
-func (a *applier) replacesAdministrator(roles []string) bool {
+// appointsAdministrator reports whether the actor gives somebody an administrator's role, and nobody could approve that: the first
+// administrator appoints the second, or an emergency credential replaces lost ones, who are tied to it for the cooling-off period.
+func (a *applier) appointsAdministrator(roles []string) bool {
 	isAdministrator := slices.Contains(roles, TenantAdmin) || slices.Contains(roles, PlatformAdmin)
-	return isAdministrator && a.isEmergencyActor()
+	return isAdministrator && (a.mayAppointAlone() || a.isEmergencyActor())
 }
 
 // decides reports whether a role can vote on a case, change what decides, or grant such a role.

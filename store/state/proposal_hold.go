@@ -183,9 +183,9 @@ func isPerson(actor *command.Actor) bool {
 	return actor.GetType() == "client" || actor.GetType() == "user"
 }
 
-// takesTwo reports whether a tenant's acts need a second person. Its first administrator acts alone until there is a
-// second one, and it takes no real person before that. Losing an administrator does not bring that time back.
-func takesTwo(r db.Reader, tenant string) bool {
+// takesTwo reports whether a tenant's acts need a second person. A new tenant's first administrator acts alone until there is a
+// second one, and it takes no real person before that.
+func takesTwo(r db.Scanner, tenant string) bool {
 	if !isLive(r, tenant) {
 		return false
 	}
@@ -193,7 +193,26 @@ func takesTwo(r db.Reader, tenant string) bool {
 	if errors.Is(err, ErrNotFound) { // the command's rule refuses it
 		return false
 	}
-	return err != nil || t.HasHadTwoAdmins || t.LiveSinceNs != 0
+	return err != nil || hasHadColleagues(t) || hasBroughtPeople(r, t)
+}
+
+// hasHadColleagues reports whether a tenant has ever had two administrators. Losing one does not leave the other in charge.
+func hasHadColleagues(t *command.Tenant) bool {
+	return t.GetHasHadTwoAdmins() || t.GetLiveSinceNs() != 0
+}
+
+// hasBroughtPeople reports whether a tenant has people from before the conditions, through an import or an upgrade.
+func hasBroughtPeople(r db.Scanner, t *command.Tenant) (found bool) {
+	if t.Imported != nil || t.CreatedVersion < sinceSafeDefaults {
+		r.Scan(table.Sessions, table.TenantPrefix(t.Id), nil, func(_, _ []byte) bool { found = true; return false })
+	}
+	return found
+}
+
+// mayAppointAlone reports whether the actor is the first administrator of a live tenant that has never had a second.
+func (a *applier) mayAppointAlone() bool {
+	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
+	return err == nil && isLive(a, a.Tenant) && !hasHadColleagues(t)
 }
 
 // TakesTwo reports whether a tenant's acts need a second person.

@@ -272,3 +272,15 @@ func TestFirstPeriodsApplyAtOnceIfTheyCanDeleteNothing(t *testing.T) {
 	w.ok(w.keep("cli_1", &command.SetRetention{Periods: periods}))
 	assert.Nil(t, w.retention().Periods, "the periods of a tenant with customers")
 }
+
+// Such a tenant may have been suspended, and so not have held up finalising.
+func TestPeopleFromBeforeAreProtectedWithoutASecondAdministrator(t *testing.T) {
+	w := foundedAt(t, command.OldestServed)
+	w.ok(w.newClient("cli_admin", "cli_1", state.TenantAdmin))
+	w.ok(w.create("ses_1", "sub_1", "K-1"))
+	w.ok(w.command(command.Type_FINALISE, "", &command.Finalise{Version: command.Version}))
+
+	assert.NotEmpty(t, w.ok(by("cli_1", w.erase("sub_1"))).Proposal, "the proposal of an erasure")
+	assert.Empty(t, w.ok(w.newClient("cli_1", "cli_2", state.TenantAdmin)).Proposal, "the proposal of the second administrator")
+	assert.NotEmpty(t, w.ok(w.newClient("cli_1", "cli_3", state.TenantAdmin)).Proposal, "the proposal of a third")
+}
