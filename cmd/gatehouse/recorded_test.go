@@ -54,10 +54,24 @@ func (s *testNode) activeVersion(t *testing.T) int64 {
 	return decodeOne[api.Cluster](t, s.runAs(t, "admin", "cluster", "status", "--json").stdout).ActiveVersion
 }
 
-// finaliseNewest activates this release's own command version.
+// finaliseNewest activates this release's own command version. Some recordings have further administrators but not their
+// keys, so two new ones then finalise.
 func (s *testNode) finaliseNewest(t *testing.T) {
 	t.Helper()
-	testwait.For(t, "the upgrade can be finalised", func() bool { return s.runAs(t, "admin", "cluster", "finalise").code == 0 })
+	var o commandResult
+	takesTwo := func() bool { return strings.Contains(o.stderr, "a second administrator must") }
+	testwait.Until(t, func() bool {
+		o = s.runAs(t, "admin", "cluster", "finalise")
+		return o.code == 0 || takesTwo()
+	}, func() string { return o.stderr })
+
+	if takesTwo() {
+		for _, name := range []string{"proposer", "approver"} {
+			s.runAs(t, "admin", "client", "create", "--name", name, "--role", "platform_admin", "--out", s.profile(name)).requireSuccess(t)
+		}
+		s.runAs(t, "proposer", "cluster", "finalise").requireFailure(t, 3, "a second administrator must")
+		s.runAs(t, "approver", "cluster", "finalise").requireSuccess(t)
+	}
 	assert.EqualValues(t, commands.Version, s.activeVersion(t), "active version")
 }
 

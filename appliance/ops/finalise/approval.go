@@ -62,9 +62,6 @@ func (s *Service) requireApproval(ctx context.Context, c access.Caller, p *comma
 			return facts, nil
 		}
 	}
-	if refusal != "" && refusal != state.NoClient {
-		return nil, proposal.Refusal(refusal)
-	}
 
 	e := proposal.Event(c, audit.ConfigPropose, "upgrade", name)
 	e.Facts = facts
@@ -74,6 +71,9 @@ func (s *Service) requireApproval(ctx context.Context, c access.Caller, p *comma
 	}
 	awaiting := problem.New(problem.AwaitsApproval, "nothing has changed yet: a second administrator must finalise with the same choices")
 	awaiting.Proposal = name
+	if refusal != "" && refusal != state.NoClient {
+		awaiting.Detail += "; you cannot approve the earlier proposal, because your credential and its proposer's count as one person for now"
+	}
 	return nil, awaiting.WithAdvice(fmt.Sprintf("ask a colleague to run the same command within %.0f hours", ProposalLife.Hours()))
 }
 
