@@ -108,7 +108,7 @@ func (t *trial) prepareOperations() {
 // because the first one and the officer whom it has just created count as one person.
 func (t *trial) prepareCompliance() {
 	const periods, officer = " --pictures 5y --templates 2y --results 5y", " --profile compliance.json"
-	t.write("own.csv", "id,type,name\np-1,organisation,Utopia Trading\n")
+	t.write("own.csv", "id,type,name,category\np-1,organisation,Utopia Trading,sanctions\n")
 	t.write("settings.yaml", `format: 1
 screening: {required: [own]}
 capture: {consent: {en: {version: "1", text: I agree that First Bank verifies my identity.}}}

@@ -123,7 +123,8 @@ func build(to, release string, tags ...string) error {
 		link += " -X main.version=" + release
 	}
 	kept := filepath.Join("../../build/test-programs", filepath.Base(to)) // go build does not link a program that is up to date
-	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache", "waivers"), ","), "-ldflags="+link, "-o", kept, ".")
+	tags = append(tags, "embed", "inferencecache", "waivers")
+	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(tags, ","), "-ldflags="+link, "-o", kept, ".")
 	c.Env = append(os.Environ(), "GOGC=300") // as in cmd/tests/run.sh
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
