@@ -96,16 +96,15 @@ func (t *trial) installThree() {
 // prepareOperations follows docs/operations/go-live.md#operations.
 func (t *trial) prepareOperations() {
 	t.refused(1, "backup", "gatehouse ready")
-	t.operate(t.office, "gatehouse client create --name spare --role platform_admin --role tenant_admin --out spare.json",
-		"gatehouse seal add shamir --cluster --threshold 2 --shares 3 --json >shares.json",
+	t.operate(t.office, "gatehouse seal add shamir --cluster --threshold 2 --shares 3 --json >shares.json",
 		"gatehouse backup enable --to "+backupFolder+" --keys-to "+keysFolder+" --new-secret --secret-file secret.txt")
 	t.operate(t.services, "./gatehouse install --prune --from "+backupFolder+" --keys-from "+keysFolder)
 	t.setUpMonitoring()
 	t.requireScraped(t.primary...)
 }
 
-// prepareCompliance follows docs/operations/go-live.md#compliance. The spare administrator proposes the periods,
-// because the first one and the officer whom it has just created count as one person.
+// prepareCompliance follows docs/operations/go-live.md#compliance. The spare administrator comes last,
+// because changes take two people from then on.
 func (t *trial) prepareCompliance() {
 	const periods, officer = " --pictures 5y --templates 2y --results 5y", " --profile compliance.json"
 	t.write("own.csv", "id,type,name,category\np-1,organisation,Utopia Trading,sanctions\n")
@@ -116,7 +115,8 @@ capture: {consent: {en: {version: "1", text: I agree that First Bank verifies my
 	t.commands = append(t.commands, t.office.name+"# (write settings.yaml)")
 	t.operate(t.office, "gatehouse client create --name compliance --role compliance --out compliance.json",
 		"gatehouse lists import own.csv"+officer, "gatehouse lists activate own"+officer,
-		"gatehouse retention set --profile spare.json"+periods, "gatehouse retention approve"+periods+officer, "gatehouse settings activate settings.yaml")
+		"gatehouse retention set"+periods, "gatehouse settings activate settings.yaml",
+		"gatehouse client create --name spare --role platform_admin --role tenant_admin --out spare.json")
 }
 
 // goLive waits for the readiness check, and counts what it took. The load balancer is no part of the count.
