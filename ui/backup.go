@@ -13,6 +13,8 @@ type Backups struct {
 	Backups   []Backup
 	Standbys  []Standby
 	MayChange bool
+	// TakesTwo is set if a second person must approve stopping a backup.
+	TakesTwo bool
 }
 
 func (*Backups) template() string { return "backups" }

@@ -37,6 +37,8 @@ type Unblocking struct {
 	Form
 	Entry   BlockedFace
 	Reasons []Option
+	// TakesTwo is set if a second person must approve the removal.
+	TakesTwo bool
 }
 
 func (*Unblocking) template() string { return "unblocking" }

@@ -117,6 +117,8 @@ type Customer struct {
 	MayErase, MayExport, MayHold, MayUnmonitor, MayAudit bool
 	FailedAttempts                                       int // re-authentications in a row that were not approved
 	MayUnlock                                            bool
+	// TakesTwo is set if a second person must approve lifting a hold.
+	TakesTwo bool
 }
 
 func (*Customer) template() string { return "customer" }
@@ -191,6 +193,8 @@ type Erasure struct {
 
 	Others   []api.OtherRecord // that share a face or a document, and stay
 	Searched bool              // the search for them has worked
+	// TakesTwo is set if a second person must approve an erasure within the retention period, or with a finding.
+	TakesTwo bool
 }
 
 func (*Erasure) template() string { return "erasure" }

@@ -180,7 +180,7 @@ type Approval struct {
 	At          time.Time
 	Expires     time.Time // zero if it waits until its case is decided
 	Command     string    // that approves it, if the console cannot
-	Confirm     []string  // what the approver must confirm first
+	Facts       []Pair    // what the approver must check first
 	WhyNot      string    // why the user cannot approve another person's request
 	Own         bool
 	// Link leads to the page that shows it in full, if the user may open that.

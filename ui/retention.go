@@ -19,6 +19,8 @@ type Retention struct {
 	Holds    []Hold
 	Holder   bool // the user may place legal holds
 	Typed    HoldForm
+	// TakesTwo is set if a second person must approve lifting a hold.
+	TakesTwo bool
 }
 
 func (*Retention) template() string { return "retention" }

@@ -1,5 +1,10 @@
 package ui
 
+import (
+	"encoding/base64"
+	"html/template"
+)
+
 // Shell holds the layout data common to all pages.
 type Shell struct {
 	Title string
@@ -80,7 +85,19 @@ type Option struct {
 type MessagePage struct {
 	Trouble
 	Link, LinkText string // where to continue; optional
-	Secret         string // a key or link that is shown only here, and works after an approval
+	// Secret is a key, link or signing secret that is shown only here, and works after an approval.
+	Secret  *Pair
+	Profile *Download // of the key
 }
 
 func (*MessagePage) template() string { return "notice" }
+
+// Download is a small file that a page carries in a link, because the node does not keep it.
+type Download struct {
+	Name, JSON string
+}
+
+// URL returns the file as a data URL.
+func (d *Download) URL() template.URL {
+	return template.URL("data:application/json;base64," + base64.StdEncoding.EncodeToString([]byte(d.JSON)))
+}

@@ -3,14 +3,11 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
-	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/opt"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/appliance/kyc/screening"
@@ -52,7 +49,7 @@ func (v *requestContext) showApprovals() error {
 			At:       timeFromNs(r.SinceNs),
 			Expires:  opt.Value(opt.Time(r.ExpiresNs)),
 			Own:      r.Own,
-			Confirm:  r.ToConfirm(),
+			Facts:    approvalFacts(&r),
 			LinkText: "View",
 		}
 		if r.By != "" {
@@ -87,6 +84,15 @@ func (v *requestContext) showApprovals() error {
 		p.Requests[i].Name = labels[a.Session].Name
 	}
 	return v.render("Approvals", p)
+}
+
+// approvalFacts returns what the approver must check, which a request gives as lines of the form "name: value".
+func approvalFacts(r *approval.Request) (facts []ui.Pair) {
+	for _, line := range r.ToConfirm() {
+		name, value, _ := strings.Cut(line, ": ")
+		facts = append(facts, ui.Pair{Name: capitalise(name), Value: value})
+	}
+	return facts
 }
 
 // closedRequest explains what became of the request that the user has just tried to approve or reject, too late. It
@@ -201,7 +207,7 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 		a.Icon, a.Link = "model", modelsPath
 		a.Text = toSentence(models.DescribeProposal(r.Row.(*command.Models)))
 	default:
-		addSettlement(a, r)
+		v.describeHeldRequest(a, r)
 	}
 	return nil
 }
@@ -228,17 +234,6 @@ func (v *requestContext) rejectProposal() error {
 		return err
 	}
 	return v.redirect(approvalsPath, "done", "dropped")
-}
-
-// showAwaiting tells the user that their act was only proposed, and shows its key or link this once.
-func (v *requestContext) showAwaiting(p *problem.Problem) error {
-	page := &ui.MessagePage{Secret: p.Secret, Link: approvalsPath, LinkText: "Open Approvals"}
-	page.Title = "A second person must approve this"
-	page.Detail = "Nothing has changed yet. Ask a colleague to open Approvals."
-	if strings.HasPrefix(p.Secret, staff.LinkPath) {
-		page.Secret = v.visitor().Origin + p.Secret
-	}
-	return v.renderStatus(http.StatusAccepted, page.Title, page)
 }
 
 func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Request) {

@@ -27,6 +27,7 @@ func (v *requestContext) backupsPage() (*ui.Backups, error) {
 	}
 	both := v.Backup.Status()
 	p := &ui.Backups{Form: newForm(), Enabled: both.Worst().Target != "", Platform: platform, MayChange: v.mayOpen("enableBackup")}
+	p.TakesTwo = v.takesTwo()
 	if !platform {
 		return p, nil
 	}

@@ -175,6 +175,7 @@ func removalReasons(chosen string) []ui.Option {
 func (v *requestContext) unblockingPage() (*ui.Unblocking, error) {
 	v.setBlocklistPurpose()
 	p := &ui.Unblocking{Form: newForm(), Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons(v.r.PostForm.Get("reason"))}
+	p.TakesTwo = v.takesTwo()
 	row, reason, err := v.Faces.GetBlocked(v.ctx(), v.who, p.Entry.ID)
 	if errors.Is(err, problem.New(problem.Damaged, "")) { // it must be possible to remove a damaged entry
 		return p, nil

@@ -179,15 +179,25 @@ func (v *requestContext) downloadProfile() error {
 	if hash, err := access.HashKey(key); err != nil || !state.KeyWorks(row, hash, v.Now().UnixNano()) {
 		return problem.New(problem.BadValue, "this key does not work any more").WithAdvice("rotate the client's key to get a new profile")
 	}
+	profile, err := v.encodeProfile(key)
+	if err != nil {
+		return err
+	}
+	return v.sendFile(profileName(row.Name, row.Id), "application/json", profile)
+}
+
+// encodeProfile returns the file that holds the profile of a key.
+func (v *requestContext) encodeProfile(key string) ([]byte, error) {
 	profile, err := v.clientProfile(key)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	b, err := json.MarshalIndent(profile, "", "  ")
-	if err != nil {
-		return err
-	}
-	words := strings.FieldsFunc(strings.ToLower(row.Name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	name := cmp.Or(strings.Join(words, "-"), row.Id) + ".json"
-	return v.sendFile(name, "application/json", append(b, '\n'))
+	return append(b, '\n'), err
+}
+
+// profileName names a profile's file after its client, or else after the fallback.
+func profileName(client, fallback string) string {
+	words := strings.FieldsFunc(strings.ToLower(client), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return cmp.Or(strings.Join(words, "-"), fallback) + ".json"
 }

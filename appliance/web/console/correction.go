@@ -110,7 +110,7 @@ func (v *requestContext) detachSession(p *ui.Session) error {
 		}
 	}
 	kept, err := v.Subjects.Detach(v.ctx(), v.who, p.ID, step, v.idem)
-	switch {
+	switch step = v.stepTaken(step); {
 	case err != nil:
 		return err
 	case kept != "":

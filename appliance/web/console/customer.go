@@ -46,6 +46,7 @@ func onCustomer(task, purpose string, do func(rc, *ui.Customer) error) handler {
 // fillCustomer adds the customer's data to a page, or only the name if it has no purpose.
 func (v *requestContext) fillCustomer(p *ui.Customer) error {
 	p.Form, p.ID, p.Purposes = newForm(), v.r.PathValue("subject"), purposeOptions(p.Purpose)
+	p.TakesTwo = v.takesTwo()
 	if id.Check(id.Subject, p.ID) != nil {
 		return problem.New(problem.NotFound, "the subject does not exist")
 	}

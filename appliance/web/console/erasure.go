@@ -33,6 +33,7 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	p := &ui.Erasure{Form: newForm(), ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Birth: ui.Day(u.Label.Birth), Purpose: v.who.Purpose,
 		Sessions: len(u.AllSessions), Linked: u.Linked, OpenCases: v.openCases(u), Held: u.Held,
 		Active: u.Person.Relationship == state.RelationshipActive, Reasons: erasureReasons(v.r.PostForm.Get("reason"))}
+	p.TakesTwo = v.takesTwo()
 	if u.Periods != nil {
 		p.Kept = periodsText(u.Periods)
 	}

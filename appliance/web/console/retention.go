@@ -66,6 +66,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 		return nil, err
 	}
 	p := &ui.Retention{Form: newForm(), Periods: periodViews(customers.DefaultPeriods()), Until: in.Get("until"), Holder: v.who.HasRole(access.Compliance)}
+	p.TakesTwo = v.takesTwo()
 	if r.Periods != nil {
 		p.Kept, p.Periods = periodsText(r.Periods), periodViews(r.Periods)
 	}

@@ -110,5 +110,5 @@ func (v *requestContext) deleteUser() error {
 	if _, err := v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), step, v.idem); err != nil {
 		return v.finishUserAction(nil, err)
 	}
-	return v.redirect("/console/staff", "done", "user-"+step)
+	return v.redirect("/console/staff", "done", "user-"+v.stepTaken(step))
 }

@@ -99,6 +99,8 @@ func (v *requestContext) proposeTrust(change trust.Change) error {
 		return v.trustFormError(change, err)
 	case len(s.Notes) > 0: // nothing was stored
 		return v.render("Trust store", v.trustPage(s))
+	case s.Pending == nil: // it has needed no approval
+		return v.redirect(trustPath, "done", "trust-approved")
 	}
 	return v.redirect(trustPath, "done", "trust-proposed")
 }
