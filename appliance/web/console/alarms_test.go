@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"errors"
 	"io/fs"
 	"net/url"
 	"os"
@@ -12,8 +13,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -64,13 +68,19 @@ func TestAcknowledgeAlarm(t *testing.T) {
 	const health, action = "/console/cluster", "/console/cluster/acknowledge"
 	n := appliancetest.Start(t)
 	olga, mona := newUser(t, n, n.Home, "Olga", access.PlatformAdmin), newUser(t, n, n.Home, "Mona", access.Monitor)
-	first, second := n.Home.NewKey(t, access.Compliance), n.Home.NewKey(t, access.Compliance)
-	periods := appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)
-	first.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
-	second.Do(t, "POST", "/v1/retention/approve", periods).Want(t, 200)
+	var slot api.SlotAdded
+	shares := appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":3,"cluster":true}`)
+	n.Home.Admin.Do(t, "POST", "/v1/seal/slots", shares).Want(t, 201).JSON(t, &slot)
+	node, err := offline.FindEmergencyNode(n.Configuration().Data)
+	require.NoError(t, err)
+	testwait.For(t, "the node's socket", func() bool {
+		_, err = node.Issue(t.Context(), admin.Emergency{Name: "emergency", Shares: *slot.Shares})
+		return !errors.Is(err, offline.ErrNodeStopped)
+	})
+	require.NoError(t, err, "issue an emergency credential")
 
-	testwait.For(t, "the alarm", func() bool { return strings.Contains(mona.get(t, health).page, "approvers_related") })
+	testwait.For(t, "the alarm", func() bool { return strings.Contains(mona.get(t, health).page, "emergency_access") })
 	assert.NotContains(t, mona.get(t, health).page, action, "a monitor's page")
 	olga.post(t, action, url.Values{"alarm": {formValue(t, olga.get(t, health).page, action, "alarm")}}).want(t, 303)
-	assert.NotContains(t, mona.get(t, health).page, "approvers_related", "the page afterwards")
+	assert.NotContains(t, mona.get(t, health).page, "emergency_access", "the page afterwards")
 }

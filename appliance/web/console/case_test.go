@@ -81,6 +81,14 @@ func verifySpecimen(t testing.TB, of *appliancetest.Tenant, reference, outcome s
 	return of.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
 }
 
+// verifyEvidence verifies the same real pictures each time, as a live tenant needs. So every call after the first opens a case.
+func verifyEvidence(t testing.TB, of *appliancetest.Tenant, reference string) *appliancetest.Response {
+	t.Helper()
+	e := appliancetest.Evidence(t)
+	form := appliancetest.VerificationFormOf(t, reference, e.Document, e.Selfie)
+	return of.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
+}
+
 // newCase submits a test tenant's specimen that needs review, and returns the case's id.
 func newCase(t testing.TB, of *appliancetest.Tenant) string {
 	t.Helper()

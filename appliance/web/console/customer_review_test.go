@@ -105,12 +105,13 @@ func TestPeriodicReview(t *testing.T) {
 func TestLeaver(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.TestTenant(t, "specimens")
+	home := n.Tenant(t)
 	leaver := newUser(t, n, home, "Rita", access.Reviewer)
 	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
 	admin, second := newUser(t, n, home, "Olga", access.TenantAdmin), newUser(t, n, home, "Paul", access.TenantAdmin)
 	officer := home.Key(t, access.Compliance)
-	first, open := verifySpecimen(t, home, "K-1", "review"), verifySpecimen(t, home, "K-2", "review")
+	verifyEvidence(t, home, "K-0")
+	first, open := verifyEvidence(t, home, "K-1"), verifyEvidence(t, home, "K-2")
 	decided, assigned := first.Text(t, "case"), "/v1/cases/"+open.Text(t, "case")
 	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
 	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"outcome": {"withdrawn"}}).want(t, 303)
@@ -126,8 +127,8 @@ func TestLeaver(t *testing.T) {
 	}
 	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "decisions are still kept")
-	officer.Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
-	admin.post(t, deletion, step("propose")).want(t, 303)
+	home.NewKey(t, access.Compliance).Approve(t, officer.Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=retention", nil))
+	admin.follow(t, deletion, step("propose")).has(t, "A second administrator must now approve")
 	admin.post(t, deletion, step("approve")).want(t, 409)
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Delete a former user", "Rita")
 	second.post(t, deletion, step("approve")).want(t, 303)
@@ -135,4 +136,20 @@ func TestLeaver(t *testing.T) {
 	assert.NotContains(t, string(users), "Rita")
 	assert.Contains(t, string(users), user)
 	home.Admin.Do(t, "POST", "/v1/users/"+user+"/reset", nil).Want(t, 404)
+}
+
+// In a test tenant a proposal takes effect at once, so no page may say that it waits.
+func TestProposalOfATestTenantIsReportedAsDone(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.TestTenant(t, "specimens")
+	p := newUser(t, n, home, "Olga", access.TenantAdmin, access.Compliance)
+	propose := func() url.Values { return url.Values{"step": {"propose"}} }
+
+	session := verifySpecimen(t, home, "K-1", "approved").Text(t, "id")
+	p.follow(t, "/console/sessions/"+session+"/detach", propose()).has(t, "The verification was detached.")
+
+	user, _ := home.Invite(t, "Rita", access.Reviewer)
+	p.post(t, "/console/staff/"+user+"/disable", nil).want(t, 303)
+	p.follow(t, "/console/staff/"+user+"/delete", propose()).has(t, "personal data was deleted").lacks(t, "Rita")
 }

@@ -131,6 +131,9 @@ func TestGoldenPages(t *testing.T) {
 		if slices.Equal(r.Roles, []access.Role{access.PlatformAdmin}) || strings.HasPrefix(path, "/console/backups") {
 			who = n.platform
 		}
+		if r.Operation == "openApprovals" { // nothing waits in a test tenant
+			who = n.platform
+		}
 		for name, value := range n.ids {
 			path = strings.Replace(path, "{"+name+"}", value, 1)
 		}

@@ -63,7 +63,7 @@ func allowLoopback() appliancetest.Option {
 // Every form under Integrations works without a script, and is audited as the route table says.
 func TestIntegrations(t *testing.T) {
 	t.Parallel()
-	n := appliancetest.Start(t, allowLoopback())
+	n := appliancetest.Start(t, appliancetest.Trial(), allowLoopback())
 	n.Clock.Stop(t) // the sign-ins must stay recent
 	t.Run("single sign-on", func(t *testing.T) { checkSingleSignOn(t, n) })
 	p := newUser(t, n, n.Home, "Anna Meyer", access.TenantAdmin)
@@ -222,7 +222,7 @@ func checkWebhooks(t *testing.T, p *person) {
 func TestIntegrationsInBrowser(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := startBrowserNode(t, allowLoopback())
+	n := startBrowserNode(t, appliancetest.Trial(), allowLoopback())
 	n.Clock.Stop(t)
 	b := openTab(t, n, newUser(t, n, n.Home, "Anna Meyer", access.TenantAdmin))
 	address, _ := loopbackService(t)

@@ -124,7 +124,20 @@ func TestWithoutScript(t *testing.T) {
 		p.post(t, find(t, page, `(/console/customers/sub_[0-9a-z]+)`)+"/unlock", nil).want(t, 303)
 	})
 	t.Run("retention", func(t *testing.T) { checkRetention(t, p, home, id.WithKind(id.Session, cases[3])) })
-	t.Run("rules and settings", func(t *testing.T) { checkPolicies(t, p, home) })
+	t.Run("rules and settings", func(t *testing.T) { checkPolicies(t, p) })
+	live := n.Tenant(t) // nothing waits for a second person in a test tenant
+	t.Run("a second person", func(t *testing.T) {
+		olga, clara := newUser(t, n, live, "Olga", access.TenantAdmin), newUser(t, n, live, "Clara", access.Compliance)
+		checkRetentionApproval(t, clara, live)
+		checkPolicyApproval(t, olga, clara)
+		clara.post(t, "/console/list-waiver", nil).want(t, 202)
+		clara.post(t, "/console/go-live/screening", url.Values{"enabled": {"true"}}).want(t, 202)
+	})
+	t.Run("no sanctions list", func(t *testing.T) {
+		p.post(t, "/console/list-waiver", nil).want(t, 303)
+		p.post(t, "/console/list-waiver/end", nil).want(t, 303)
+		p.post(t, "/console/go-live/screening", url.Values{"enabled": {"true"}}).want(t, 303)
+	})
 	t.Run("tariff", func(t *testing.T) {
 		p.post(t, "/console/reports/tariff", url.Values{"currency": {"EUR"}, "compute_hour": {"0,4"}, "storage_gb_month": {"0.05"},
 			"storage_months": {"60"}, "review_hour": {"45"}}).want(t, 303)
@@ -170,6 +183,7 @@ func TestWithoutScript(t *testing.T) {
 		"signInByProvider", "signOutByProvider",
 		"confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
 	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
+	others = append(others, "approveProposal", "rejectProposal")                                // see TestHeldActs
 	others = append(others, "undoRetention")                                                    // see TestRetentionIsRolledBack
 	others = append(others, "acknowledgeAlarm")                                                 // see TestAcknowledgeAlarm
 	others = append(others, "changeEntry")                                                      // see TestListAsABankHasIt
@@ -180,7 +194,7 @@ func TestWithoutScript(t *testing.T) {
 		"unlinkSubject", "openCorrection", "detachSession", "addAttachment", "downloadAttachment", "removeAttachment", "openDataCopy", "deleteUser")
 	others = append(others, "withdrawVote", "dismissFinding", "correctCase", "assignCases") // see undo_test.go
 	left := map[string]bool{}
-	for _, l := range home.Leaves(t) {
+	for _, l := range slices.Concat(home.Leaves(t), live.Leaves(t)) {
 		left[l.Req.Route+" "+l.Action] = true
 	}
 	for _, r := range console.Routes() {
@@ -197,7 +211,18 @@ func TestWithoutScript(t *testing.T) {
 	}
 }
 
-// checkRetention checks four-eyes approval of retention, and that a subject on hold cannot be erased.
+// checkRetentionApproval checks that the periods of a live tenant with customers take two people.
+func checkRetentionApproval(t *testing.T, p *person, home *appliancetest.Tenant) {
+	const path = "/console/retention"
+	home.Key(t, access.Operator).Create(t)
+	p.follow(t, path, url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}).has(t, "Another person must approve it", "pictures 2 years")
+	p.post(t, path+"/withdraw", nil).want(t, 303)
+	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
+	page := p.get(t, path).want(t, 200).page
+	p.post(t, path+"/approve", url.Values{"pictures": {formValue(t, page, path+"/approve", "pictures")}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
+}
+
+// checkRetention sets the periods, and checks that a subject on hold cannot be erased.
 func checkRetention(t *testing.T, p *person, home *appliancetest.Tenant, session string) {
 	const path = "/console/retention"
 	two := url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}
@@ -205,14 +230,7 @@ func checkRetention(t *testing.T, p *person, home *appliancetest.Tenant, session
 		400).page
 	assert.Contains(t, page, "Results must be kept for 60 to 120 months")
 	assert.Contains(t, page, `name="templates" value="24"`)
-	p.post(t, path, two).want(t, 303)
-	page = p.get(t, path).want(t, 200).page
-	assert.Contains(t, page, "Another person must approve it")
-	assert.Contains(t, page, "pictures 2 years")
-	p.post(t, path+"/withdraw", nil).want(t, 303)
-	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
-	page = p.get(t, path).want(t, 200).page
-	p.post(t, path+"/approve", url.Values{"pictures": {formValue(t, page, path+"/approve", "pictures")}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
+	p.follow(t, path, two).has(t, "pictures 2 years").lacks(t, "A change is pending")
 
 	who := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
 	p.post(t, path+"/hold", url.Values{"held": {who}}).want(t, 400)

@@ -18,8 +18,8 @@ import (
 func TestScreening(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.TestTenant(t, "specimens")
-	session := verifySpecimen(t, home, "customer 1", "approved").Text(t, "id")
+	home := n.Tenant(t)
+	session := verifyEvidence(t, home, "customer 1").Text(t, "id")
 	read := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"/result", nil, "Purpose: review").Want(t, 200)
 	row := fmt.Sprintf("w-1,person,%s %s,%s", read.Text(t, "document.mrz.fields.given_names"), read.Text(t, "document.mrz.fields.surname"),
 		read.Text(t, "document.mrz.fields.birth.iso"))

@@ -17,8 +17,8 @@ func TestSettingsEffects(t *testing.T) {
 	n.Clock.Stop(t) // the sign-in must stay recent
 	p := newUser(t, n, n.Home, "Anna Meyer", access.TenantAdmin)
 	address, _ := loopbackService(t)
-	submit := func(text string) {
-		n.Home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": text})).Want(t, 200)
+	submit := func(text string) *appliancetest.Response {
+		return n.Home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": text})).Refused(t, "awaits-approval")
 	}
 	switches := func(a *response, path, to string) {
 		t.Helper()
@@ -27,22 +27,30 @@ func TestSettingsEffects(t *testing.T) {
 		}
 	}
 	add := func(pairs ...string) *response { return p.post(t, hooks, confirmedForm(pairs...)) }
+	addApproved := func(pairs ...string) {
+		add(pairs...).want(t, 202).hasText(t, "Save the signing secret now", "whsec_")
+		approveAll(t, n.Home.Colleague(t))
+	}
+	pageOf := func(path string) string { return find(t, p.get(t, hooks).page, `href="([^"]+)"><bdi>`+address+path) }
 
-	add("url", address+"/own").want(t, 200).hasText(t, "nothing is sent to this address")
+	addApproved("url", address+"/own")
+	p.get(t, pageOf("/own")).want(t, 200).hasText(t, "nothing is sent to this address")
 	add("url", address+"/own").want(t, 409).hasText(t, "already exists", `name="duplicate"`)
-	add("url", address+"/own", "duplicate", "yes").want(t, 200)
-	fixed := "format: 1\nchanges: {second_person: true}\nwebhooks: [{url: '" + address + "/fixed'}]\n"
+	addApproved("url", address+"/own", "duplicate", "yes")
+	fixed := "format: 1\nwebhooks: [{url: '" + address + "/fixed'}]\n"
 	preview := p.post(t, settings+"/trial", url.Values{"document": {fixed}, "seen": {"0"}}).want(t, 200)
 	switches(preview, "/own", "off")
 	switches(preview, "/fixed", "on")
-	submit(fixed)
+	n.Home.Approve(t, submit(fixed))
 
-	at := find(t, p.get(t, hooks).hasText(t, "The settings control the list").page, `href="([^"]+)"><bdi>`+address+`/fixed`)
+	p.get(t, hooks).hasText(t, "The settings control the list")
+	at := pageOf("/fixed")
 	if strings.Contains(p.get(t, at).hasText(t, "adds it again").page, "nothing is sent") {
 		t.Error("the form promises what the settings will undo")
 	}
 	p.post(t, at+"/delete", confirmedForm()).want(t, 303)
-	add("url", address+"/later").want(t, 200).hasText(t, "The settings control the list")
+	addApproved("url", address+"/later")
+	p.get(t, pageOf("/later")).want(t, 200).hasText(t, "The settings control the list")
 	submit(fixed + "minimum_age: 21\n")
 	for _, path := range []string{hooks, "/console/approvals"} {
 		switches(p.get(t, path), "/fixed", "on")

@@ -14,10 +14,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// checkPolicies checks that an administrator previews and changes policies, with four-eyes approval once that is
-// enabled.
-func checkPolicies(t *testing.T, p *person, home *appliancetest.Tenant) {
-	clara := newUser(t, p.node, home, "Clara", access.Compliance)
+// checkPolicies checks that an administrator previews and changes policies, in a tenant where that takes one person.
+func checkPolicies(t *testing.T, p *person) {
 	for _, c := range []struct{ path, text, wrong, says, shows string }{
 		{"/console/rules", "format: 1\nname: bank\nversion: 1\nextends: default\n", "extends: nothing", "a set can only extend default", "bank"},
 		{"/console/settings", "format: 1\nthresholds: {match_fmr: 0.001}\n", "colour: 3", "unknown member", " (default)</bdi>"},
@@ -45,23 +43,43 @@ func checkPolicies(t *testing.T, p *person, home *appliancetest.Tenant) {
 		send("", strings.ReplaceAll(c.text, "\n", "\r\n"), 303)
 		send("/undo", "", 303)
 	}
-	preview := func(text string) url.Values {
-		const trial = "/console/settings/trial"
-		page := p.post(t, trial, url.Values{"document": {text}, "seen": {"0"}}).want(t, 200).page
-		return url.Values{"document": {text}, "seen": {formValue(t, page, trial, "seen")}, "previewed": {formValue(t, page, trial, "previewed")},
-			"beside": {formValue(t, page, trial, "beside")}}
-	}
-	first, second := preview("format: 1\nchanges: {second_person: true}\n"), preview("format: 1\n")
-	p.post(t, "/console/settings", first).want(t, 303)
+	first, second := p.previewSettings(t, "format: 1\nminimum_age: 21\n"), p.previewSettings(t, "format: 1\n")
+	p.follow(t, "/console/settings", first).has(t, "Published.")
 	p.post(t, "/console/settings", second).want(t, 409).hasText(t, "The preview is out of date") // somebody was faster
 	for _, path := range []string{"/console/rules", "/console/settings"} {
 		seen := formValue(t, p.get(t, path).page, path+"/trial", "seen")
 		p.post(t, path+"/undo", url.Values{"seen": {seen}}).want(t, map[string]int{"/console/rules": 404, "/console/settings": 303}[path])
 	}
-	change := url.Values{"change": {formValue(t, clara.get(t, "/console/settings").page, "/console/settings/approval", "change")}, "approve": {"yes"}}
-	p.post(t, "/console/settings/approval", change).want(t, 409)
-	clara.post(t, "/console/settings/approval", change).want(t, 303)
-	p.get(t, p.post(t, "/console/settings/approval", change).want(t, 303).header.Get("Location")).hasText(t, "no longer awaits approval")
+}
+
+// previewSettings previews settings, and returns the form that publishes them.
+func (p *person) previewSettings(t *testing.T, text string) url.Values {
+	t.Helper()
+	const trial = "/console/settings/trial"
+	page := p.post(t, trial, url.Values{"document": {text}, "seen": {"0"}}).want(t, 200).page
+	form := url.Values{"document": {text}}
+	for _, name := range []string{"seen", "previewed", "beside"} {
+		form.Set(name, formValue(t, page, trial, name))
+	}
+	return form
+}
+
+// checkPolicyApproval checks that a change of a live tenant's settings takes two people, and so does its undo.
+func checkPolicyApproval(t *testing.T, p, second *person) {
+	const settings, approval = "/console/settings", "/console/settings/approval"
+	approve := func() {
+		t.Helper()
+		change := url.Values{"change": {formValue(t, second.get(t, settings).page, approval, "change")}, "approve": {"yes"}}
+		p.post(t, approval, change).want(t, 409)
+		second.post(t, approval, change).want(t, 303)
+		p.follow(t, approval, change).hasText(t, "no longer awaits approval")
+	}
+
+	p.follow(t, settings, p.previewSettings(t, "format: 1\nminimum_age: 21\n")).has(t, "Proposed.")
+	approve()
+	seen := formValue(t, p.get(t, settings).page, settings+"/trial", "seen")
+	p.follow(t, settings+"/undo", url.Values{"seen": {seen}}).has(t, "Proposed.")
+	approve()
 }
 
 // fillSetting replaces the value of a text input, as typing does.
@@ -84,8 +102,9 @@ func TestSettingsForm(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	n := startBrowserNode(t)
-	home := n.TestTenant(t, "specimens")
-	newCase(t, home)
+	home := n.Tenant(t)
+	verifyEvidence(t, home, "K-1")
+	ben, anna := newUser(t, n, home, "Ben Meyer", access.Compliance), newUser(t, n, home, "Anna Meyer", access.TenantAdmin)
 	const byAPI = `# agreed in March
 format: 1
 thresholds: {search_fpir: 0.00123456789012345}
@@ -97,10 +116,9 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 `
 	stored := func() string { return home.Admin.Do(t, "GET", "/v1/settings", nil).Want(t, 200).Text(t, "document") }
 	publish := func(text string) {
-		home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})).Want(t, 200)
+		home.Approve(t, home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})))
 	}
 	publish(byAPI)
-	anna, ben := newUser(t, n, home, "Anna Meyer", access.TenantAdmin), newUser(t, n, home, "Ben Meyer", access.Compliance)
 	auditor := newUser(t, n, home, "Aud Meyer", access.Auditor)
 	n.Clock.Stop(t) // the sign-ins must stay recent, however slow the browser is
 	b := openTab(t, n, anna)
@@ -112,7 +130,6 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.submitAndWait("#preview", `document.getElementById("thresholds.match_fmr.hint").innerText.includes("Face match must be")`)
 	b.screenshot("settings error")
 	b.fillSetting("thresholds.match_fmr.0.0", "0.01")
-	b.click(`[name="changes.second_person.0.0"][value=on]`)
 	b.submitAndWait("#preview", `document.querySelector("#tried")?.innerText.includes("18 years (default)")`)
 	b.screenshot("settings preview")
 	b.audit("settings preview", displays()...)
@@ -123,12 +140,14 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	evaluate[bool](b, `document.querySelector("#publish").disabled = false`)
 	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed since its preview")`)
 	b.submitAndWait("#preview", `document.querySelector("#publish")`)
-	publish(byAPI + "four_eyes: {cooling_off_hours: 48}\n")
+	publish(byAPI + "statistics: {keep_days: 400}\n")
 	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed after your preview")`)
-	b.submitAndWait("#preview", `document.querySelectorAll("#tried .changes > div").length === 3`)
-	b.submitAndWait("#publish", `document.getElementById("status").textContent.startsWith("Published.")`)
+	b.submitAndWait("#preview", `document.querySelectorAll("#tried .changes > div").length === 2`)
+	b.submitAndWait("#publish", `document.getElementById("status").textContent.startsWith("Proposed.")`)
+	approveAll(t, home.Colleague(t))
+	b.goTo("/console/settings")
 	for _, part := range []string{"# agreed in March", "0.00123456789012345", "[UTO, AUT]", "priority: 0", "[un, eu]", "unavailable_after_days: 0",
-		"webhooks: []", "gültig", "cooling_off_hours: 48", "minimum_age: 25", "match_fmr: 0.0001"} {
+		"webhooks: []", "gültig", "keep_days: 400", "minimum_age: 25", "match_fmr: 0.0001"} {
 		if text := stored(); !strings.Contains(text, part) {
 			t.Errorf("%s is missing from\n%s", part, text)
 		}
@@ -154,7 +173,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
 	b = openTab(t, n, ben)
 	b.goTo("/console/approvals")
-	// The retention periods do not count, because their proposer has just invited Ben.
+	// The retention periods do not count, because their proposer has just invited Ben, when nobody could approve that.
 	b.waitFor(`document.querySelector("#tab-Approvals .badge").textContent.startsWith("1") && document.body.innerText.includes("selfie, Second review on")`)
 	b.screenshot("approvals")
 	b.audit("approvals", displays()...)
@@ -182,7 +201,7 @@ func TestSettingsFoldAllButTheFirstChoices(t *testing.T) {
 	unfolded := func(a *response) string {
 		return strings.Join(regexp.MustCompile(`(?s)id="section-\d+" open>.*?</fieldset></details>`).FindAllString(a.page, -1), "")
 	}
-	assert.Equal(t, 8, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
+	assert.Equal(t, 7, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
 	for days, code := range map[string]int{"many": 422, "400": 200} {
 		form := url.Values{"seen": {"0"}, "base": {"0"}, "statistics.keep_days": {"1"}, "statistics.keep_days.0.0": {days}}
 		assert.Contains(t, unfolded(p.post(t, "/console/settings/trial", form).want(t, code)), "Keep statistics", "in view after typing %s", days)

@@ -16,6 +16,7 @@ func TestRetentionIsRolledBack(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
+	home.Key(t, access.Operator).Create(t) // without a session, the first periods would need no approval
 	one, other := home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor)
 	first := appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)
 	one.Do(t, "PUT", "/v1/retention", first).Want(t, 200)

@@ -34,17 +34,17 @@ func offeredRequests(page string) (all []*http.Request) {
 func TestSuspendedTenantKeepsItsRecords(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
-	home := n.TestTenant(t, "specimens")
+	home := n.Tenant(t)
 	p := newUser(t, n, home, "Anna Meyer", access.Roles()[1:]...)
-	approved, inReview := verifySpecimen(t, home, "K-1", "approved"), verifySpecimen(t, home, "K-2", "review")
+	approved, inReview := verifyEvidence(t, home, "K-1"), verifyEvidence(t, home, "K-2")
 	n.Clock.Stop(t) // the sign-in must stay recent
 	rated := "/console/customers/" + approved.Text(t, "subject")
 	soon := n.Clock.Now().AddDate(0, 0, 2).Format("2006-01-02")
 	p.post(t, rated+"/rating", url.Values{"rating": {"high"}, "reason": {"Pays in cash"}, "next_review": {soon}}).want(t, 303)
 	p.post(t, "/console/sessions/"+inReview.Text(t, "id")+"/detach", url.Values{"step": {"propose"}}).want(t, 303)
 	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
-	configure(t, home, "changes: {second_person: true}")
-	configure(t, home, "minimum_age: 21") // waits for approval
+	home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": "format: 1\nminimum_age: 21"})).Refused(t, "awaits-approval")
+	home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+approved.Text(t, "subject")+"?reason=error", nil).Refused(t, "awaits-approval")
 	n.Home.Admin.Do(t, "PUT", "/v1/tenants/"+home.ID+"/suspension", nil).Want(t, 200)
 
 	p.get(t, "/console/queue").want(t, 403).has(t, "suspended")

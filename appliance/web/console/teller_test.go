@@ -41,7 +41,7 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 		return at, "/console/sessions/" + session
 	}
 	const reference = "Reference <bdi>=K-1 &lt;b&gt;</bdi>"
-	result, details := verify("", verificationForm(t, e.Document, e.Selfie))
+	result, details := verify("", verificationForm(t, e.Document, e.Selfie, "attended", "yes"))
 	name := html.EscapeString(find(t, p.get(t, result).want(t, 200).has(t, reference).page, `<h1><bdi>(.+?)</bdi>`))
 	if !slices.ContainsFunc(home.Leaves(t), func(l appliancetest.Leaf) bool { return l.Action == "access.names" }) {
 		t.Error("the name was shown without an audit event")

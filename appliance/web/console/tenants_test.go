@@ -32,7 +32,7 @@ func TestTenantsPage(t *testing.T) {
 
 	anna.post(t, path+"/suspend", about).want(t, 303)
 	anna.post(t, path+"/delete", about).want(t, 303)
-	ben.get(t, "/console/approvals").want(t, 200).has(t, "Delete the tenant", "Confirm the <bdi>tenant: ")
+	ben.get(t, "/console/approvals").want(t, 200).has(t, "Delete the tenant", "<dt><bdi>Tenant</bdi></dt><dd><bdi>"+t.Name())
 	page := ben.get(t, path).want(t, 200).has(t, "Delete permanently").page
 	approve := url.Values{"tenant": {bank.ID}, "request": {formValue(t, page, path+"/approval", "request")}, "approve": {"yes"}}
 	ben.post(t, path+"/approval", approve).want(t, 400).has(t, "nothing was deleted")

@@ -17,7 +17,7 @@ func TestTrustStore(t *testing.T) {
 	const path = "/console/settings/trust"
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	anna, ben := newUser(t, n, home, "Anna Meyer", access.TenantAdmin), newUser(t, n, home, "Ben Meyer", access.Compliance)
+	anna, ben := newUser(t, n, home, "Anna Meyer", access.Compliance), newUser(t, n, home, "Ben Meyer", access.TenantAdmin)
 	issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: "console"})
 	require.NoError(t, err)
 	list, err := issuer.MasterList(n.Clock.Now(), issuer.CSCA.Raw, issuer.Signer.Raw)
@@ -32,7 +32,7 @@ func TestTrustStore(t *testing.T) {
 	approve := url.Values{"version": {formValue(t, page, path+"/approval", "version")}, "approve": {"yes"}}
 	anna.post(t, path+"/approval", approve).want(t, 409)
 	home.Admin.Do(t, "POST", "/v1/trust/approval", appliancetest.JSON(map[string]any{"version": approve.Get("version"), "approve": true})).
-		Refused(t, "second-person") // this key has invited Anna
+		Refused(t, "second-person") // this key has invited Anna, when nobody could approve that
 	ben.post(t, path+"/approval", approve).want(t, 303)
 	anna.upload(t, "POST", path, appliancetest.Form(t, file)).want(t, 200).has(t, "Nothing new was found")
 	anna.get(t, path).want(t, 200).has(t, "1 certificate of 1 country").has(t, "Root's SHA-256")

@@ -79,7 +79,7 @@ func TestUploadMistakes(t *testing.T) {
 func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	good, blurred := appliancetest.Outcome(t, "approved"), appliancetest.Outcome(t, "document.blurred")
 	start := func() string {
-		return p.upload(t, "POST", newVerification, verificationForm(t, blurred, good)).want(t, 303).header.Get("Location")
+		return p.upload(t, "POST", newVerification, verificationForm(t, blurred, good, "attended", "yes")).want(t, 303).header.Get("Location")
 	}
 	at := start()
 	session := find(t, at, `(ses_\w+)`)
