@@ -5,9 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -15,6 +19,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
 
 const approvals = "/console/approvals"
@@ -121,6 +126,18 @@ func TestHeldActsInBrowser(t *testing.T) {
 	b.click("#create [name=may_vouch]")
 	b.click("#create button")
 	b.waitAndAudit("held key", shows("Save the key now"))
+	downloads := t.TempDir()
+	call(b, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{
+		Behavior:         browser.SetDownloadBehaviorBehaviorAllow,
+		BrowserContextID: chromedp.FromContext(b.ctx).BrowserContextID,
+		DownloadPath:     downloads,
+	})
+	b.click("#download")
+	testwait.For(t, "the profile is saved", func() bool {
+		_, err := os.Stat(filepath.Join(downloads, "branch-17.json"))
+		return err == nil
+	})
+
 	b.goTo(erase)
 	b.waitAndAudit("held erasure", shows("A second person must approve it first"))
 	anna.post(t, erase, url.Values{"reason": {"subject_request"}, "confirm": {find(t, erase, `(sub_\w+)`)}}).want(t, 202)
