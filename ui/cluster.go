@@ -155,7 +155,7 @@ type TenantRequest struct {
 // GoLive is the page that says what is left to do before the first real customer.
 type GoLive struct {
 	Form
-	*api.GoLive
+	api.GoLive
 	Conditions, Advice []GoLiveItem
 	Others             []HealthProblem // the problems that no item shows
 

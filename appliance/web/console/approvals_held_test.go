@@ -35,7 +35,7 @@ func approveAll(t *testing.T, second *appliancetest.Client) {
 	}
 }
 
-// In a live tenant, a key, an invitation and an erasure wait on the page Approvals for a second person.
+// In a live tenant, a key, an invitation, the end of a hold and an erasure wait on the page Approvals for a second person.
 func TestHeldActs(t *testing.T) {
 	t.Parallel()
 	const notice, secret = "A second person must approve this", `id="secret"><code>([^<]+)`
@@ -87,8 +87,16 @@ func TestHeldActs(t *testing.T) {
 		newVisitor(t, n).get(t, link).want(t, 200).has(t, "Rita Adams")
 	})
 
+	customer := "/console/customers/" + subject
+	t.Run("the end of a hold", func(t *testing.T) {
+		anna.post(t, "/console/retention/hold", url.Values{"held": {subject}, "reason": {"court order"}}).want(t, 303)
+		anna.get(t, "/console/retention").want(t, 200).has(t, ">Propose to lift<")
+		anna.post(t, "/console/retention/lift", url.Values{"held": {subject}}).want(t, 202).has(t, notice)
+		anna.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "It takes two people to lift one")
+		ben.post(t, action(t, "approve", "Lift or shorten a legal hold", `href="`+customer+`"`), nil).want(t, 303)
+	})
+
 	t.Run("an erasure", func(t *testing.T) {
-		customer := "/console/customers/" + subject
 		anna.get(t, customer+"/erase").want(t, 200).has(t, "A second person must approve it first")
 		anna.post(t, customer+"/erase", url.Values{"reason": {"error"}, "confirm": {subject}}).want(t, 202).has(t, notice).lacks(t, `id="secret"`)
 		anna.get(t, customer+"?purpose=compliance").want(t, 200).lacks(t, "was erased")
@@ -105,7 +113,8 @@ func TestHeldActs(t *testing.T) {
 			logged[l.Req.Route] = append(logged[l.Req.Route], l.Action)
 		}
 	}
-	assert.Equal(t, []string{"client.create", "user.create", "subject.erase.restrict"}, logged["POST "+approvals+"/{approval}/approve"], "events of the approvals")
+	acts := []string{"client.create", "user.create", "retention.hold.clear", "subject.erase.restrict"}
+	assert.Equal(t, acts, logged["POST "+approvals+"/{approval}/approve"], "events of the approvals")
 	assert.Equal(t, []string{"config.reject"}, logged["POST "+approvals+"/{approval}/reject"], "events of the rejection")
 }
 

@@ -20,7 +20,7 @@ func (v *requestContext) goLivePage() (*ui.GoLive, error) {
 
 	p := &ui.GoLive{
 		Form:               newForm(),
-		GoLive:             list,
+		GoLive:             *list,
 		Others:             problemViews(health.OtherProblems(list), health.MayAcknowledge(v.who, platform)),
 		MayScreenElsewhere: v.mayOpen("setScreeningElsewhere"),
 	}
