@@ -62,7 +62,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 	born := time.Date(1974, 8, 12, 0, 0, 0, 0, time.UTC)
 	passport := drawPassport(t, "MÜLLER", "HANS PETER", born)
 	staff := func(home *appliancetest.Tenant) *appliancetest.Client {
-		return home.Key(t, access.Operator, access.Reviewer, access.Compliance, access.TenantAdmin)
+		return home.Key(t, access.Operator, access.Reviewer, access.Compliance)
 	}
 
 	t.Run("expected", func(t *testing.T) {

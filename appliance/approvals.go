@@ -25,6 +25,7 @@ func (n *Node) settlers() map[state.ProposalKind]approval.Settler {
 		state.ProposedTimeReset:   {Approve: n.approveTimeReset},
 		state.ProposedErasure:     {Approve: n.approveErasure},
 		state.ProposedUnblocking:  {Approve: n.approveUnblocking},
+		state.ProposedBackupStop:  {Approve: n.approveBackupStop},
 	}
 	for kind, settle := range map[state.ProposalKind]settleFunc{
 		state.ProposedRules:          n.settlePolicy,
@@ -80,6 +81,10 @@ func (n *Node) approveErasure(ctx context.Context, c access.Caller, r approval.R
 func (n *Node) approveUnblocking(ctx context.Context, c access.Caller, r approval.Request) error {
 	_, err := n.kyc.Faces.Unblock(ctx, c, r.Object, r.Held.Events[0].Reason)
 	return err
+}
+
+func (n *Node) approveBackupStop(ctx context.Context, c access.Caller, r approval.Request) error {
+	return n.archive.Disable(ctx, c, r.Object == "second")
 }
 
 func (n *Node) settlePolicy(ctx context.Context, c access.Caller, r approval.Request, approve bool) error {

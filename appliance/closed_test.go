@@ -79,7 +79,7 @@ type populatedNode struct {
 
 func startPopulatedNode(t *testing.T, options ...appliancetest.Option) *populatedNode {
 	t.Helper()
-	n := appliancetest.Start(t, append(options, appliancetest.Port())...)
+	n := appliancetest.Start(t, append(options, appliancetest.Port(), appliancetest.Trial())...)
 	h := &populatedNode{Node: n, superuser: n.Home.NewKey(t, access.Roles()...), ids: appliancetest.UnknownIDs()}
 	p := appliancetest.Evidence(t)
 	s := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)

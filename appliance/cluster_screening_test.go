@@ -32,7 +32,7 @@ func (c *testCluster) testScreening(t *testing.T) {
 	testtier.Sequential(t)
 	home := c.Nodes[0].Tenant(t)
 	officers := c.clientPerNode(home.Key(t, access.Compliance))
-	admins := c.clientPerNode(home.Key(t, access.TenantAdmin))
+	admins := c.clientPerNode(home.Admin)
 	ops := c.clientPerNode(home.Key(t, access.Operator, access.Reviewer))
 	people, err := synthetic.New(1)
 	require.NoError(t, err)

@@ -21,7 +21,7 @@ func TestLicenceByOwnLayout(t *testing.T) {
 	t.Parallel()
 	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
 	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })
-	c := n.Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
+	c := n.Tenant(t).Key(t, access.Operator, access.Reviewer, access.Compliance)
 	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: appliancetest.Portrait(t, "samples/obama.jpg"),
 		Today: today, Font: enginetest.Asset(t, "OCRB.otf")})
 	require.NoError(t, err)

@@ -21,7 +21,7 @@ func TestSpecimensNeedTheWaiver(t *testing.T) {
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Waivers.Specimens = false }))
 	passport := appliancetest.Evidence(t).Document
 	key := func(home *appliancetest.Tenant) *appliancetest.Client {
-		return home.Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
+		return home.Key(t, access.Operator, access.Reviewer, access.Compliance)
 	}
 	status := func(accepts bool) {
 		t.Helper()

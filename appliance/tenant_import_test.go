@@ -39,6 +39,7 @@ import (
 type movingTenant struct {
 	id        string
 	staff     *appliancetest.Client // has all roles of a tenant
+	sender    *appliancetest.Client // has sent the sessions, and is no administrator
 	ids       map[string]string     // ids, by the names that they have in paths
 	responses map[string]string     // responses by path
 	bundle    []byte
@@ -49,12 +50,13 @@ type movingTenant struct {
 // fillTenant creates a tenant that first makes a number of audited reads, and then uses every feature.
 func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 	home, p := n.Tenant(t), appliancetest.Evidence(t)
-	m := &movingTenant{id: home.ID, staff: home.NewKey(t, access.Roles()[1:]...), ids: map[string]string{"slot": "selfie", "list": "watch"}}
-	c := m.staff
+	m := &movingTenant{id: home.ID, ids: map[string]string{"slot": "selfie", "list": "watch"}}
+	c := home.NewKey(t, access.Roles()[2:]...)
+	m.sender = c
 	for range reads {
 		c.Do(t, "GET", "/v1/audit/events?limit=1", nil).Want(t, 200)
 	}
-	m.ids["webhook"] = c.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
+	m.ids["webhook"] = home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
 	version := c.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")
 	c.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	c.AwaitRescreening(t, "watch")
@@ -68,13 +70,19 @@ func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 		if slices.Contains([]string{"inviteUser", "setProvider", "changeRules", "changeTrust", "setTariff", "setHold", "noteCase", "setRetention",
 			"addConnectorSecret"}, r.Operation) {
 			path, body, headers := appliancetest.Example(t, r, m.ids)
-			a := c.Do(t, r.Method, path, body, headers...)
+			by := c
+			if slices.Contains(r.Roles, access.TenantAdmin) {
+				by = home.Admin
+			}
+			a := by.Do(t, r.Method, path, body, headers...)
 			require.Less(t, a.Status, 300, "%s: Status: %s", r.Operation, a.Body)
 		}
 	}
 	m.ids["filled"] = c.FilledOf(t, "customer 3")
 	m.ids["erased"] = c.Do(t, "GET", "/v1/sessions/"+c.Create(t), nil).Want(t, 200).Text(t, "subject")
 	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["erased"]+"?reason=subject_request", nil).Want(t, 200)
+	m.staff = home.NewKey(t, access.Roles()[1:]...) // last, because acts take two once there is a second administrator
+	c = m.staff
 	m.responses = m.readAll(t, c)
 	m.bundle = c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200).Body
 	m.cluster, _, _ = strings.Cut(string(c.Do(t, "GET", "/v1/audit/key", nil).Want(t, 200).Body), "/")
@@ -174,7 +182,7 @@ func TestTenantMoves(t *testing.T) {
 	m.assertAuditTrail(t, staff)
 	rotateAllKeys(t, first)
 	m.assertUnchanged(t, staff)
-	m.continueWork(t, staff)
+	m.continueWork(t, staff, first.At(m.sender))
 
 	backup.waitForBackup(t)
 	data := filepath.Join(t.TempDir(), "restored")
@@ -248,7 +256,7 @@ func (m *movingTenant) assertAuditTrail(t *testing.T, c *appliancetest.Client) {
 }
 
 // continueWork does the tenant's work in its new cluster.
-func (m *movingTenant) continueWork(t *testing.T, c *appliancetest.Client) {
+func (m *movingTenant) continueWork(t *testing.T, c, colleague *appliancetest.Client) {
 	c.Do(t, "POST", "/v1/sessions/"+m.ids["filled"]+"/submit?wait=30s", nil).Want(t, 200)
 	state, rules := waitForOutcome(t, c, m.ids["filled"])
 	assert.Equal(t, "review", state, "a known face under a new name: state")
@@ -264,8 +272,8 @@ func (m *movingTenant) continueWork(t *testing.T, c *appliancetest.Client) {
 	c.Do(t, "POST", "/v1/cases/"+m.ids["case"]+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", "/v1/cases/"+m.ids["case"]+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
 	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["held"]+"?reason=subject_request", nil).Refused(t, "on-hold")
-	c.Do(t, "DELETE", "/v1/holds/"+m.ids["held"], nil).Want(t, 200)
-	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil).Want(t, 200)
+	colleague.Approve(t, c.Do(t, "DELETE", "/v1/holds/"+m.ids["held"], nil))
+	colleague.Approve(t, c.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil))
 	c.Do(t, "GET", "/v1/sessions/"+m.ids["session"]+"/evidence/selfie", nil, "Purpose: review").Refused(t, "subject-erased")
 	for _, subject := range []string{m.ids["subject"], m.ids["erased"]} {
 		var last *appliancetest.Response

@@ -63,6 +63,7 @@ func TestSetupLiveContinuesAfterAnError(t *testing.T) {
 	require.Equal(t, cli.ExitRefused, first.code, "exit code without the list's file: %s", first.stderr)
 	assert.Equal(t, 3, strings.Count(first.stdout, "ghs1-"), "shares that are printed")
 
+	require.Zero(t, g.runAs(t, "admin", "client", "create", "--name", "App", "--role", "operator").code, "creating a key that does not vouch")
 	require.NoError(t, os.WriteFile(list, []byte("id,name,category\np-9,Utopia Trading,sanctions\n"), 0o600))
 	second := g.setUp(t, answer)
 	require.Zero(t, second.code, "exit code: %+v", second)
@@ -74,12 +75,33 @@ func TestSetupLiveContinuesAfterAnError(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(third.stdout, "== gatehouse"), "steps once all is done")
 
 	clients := runJSON[api.Clients](t, g.testNode, "admin", "client", "list").Clients
-	assert.Len(t, clients, 4, "clients")
+	assert.Len(t, clients, 5, "clients")
 	assert.True(t, slices.ContainsFunc(clients, func(c api.Client) bool { return c.MayVouch != nil }), "whether a key may vouch")
 
 	g.stop(t)
 	g.start(t)
 	assert.False(t, g.Sealed, "whether the node is sealed after a restart with the moved key file")
+}
+
+func TestSetupLiveRefusesAKeyFileOnTheDatasDisk(t *testing.T) {
+	t.Parallel()
+	g := startGuidedNode(t, process.SpecimenWaiver)
+	other := g.medium
+	g.medium = t.TempDir()
+	refused := g.setUp(t, "screens_elsewhere: true\n")
+	require.Equal(t, cli.ExitRefused, refused.code, "exit code: %+v", refused)
+	assert.Contains(t, refused.stderr, "still on the data's disk")
+
+	g.medium = other
+	assert.Contains(t, g.setUp(t, "screens_elsewhere: true\n").stderr, "must now confirm", "the last step, with a better path")
+}
+
+func TestSetupLiveChecksThePeriodsFirst(t *testing.T) {
+	t.Parallel()
+	g := startGuidedNode(t, process.SpecimenWaiver)
+	refused := g.setUp(t, "retention: {pictures: 5 years}\n")
+	assert.Contains(t, refused.stderr, "like 18m or 5y")
+	assert.NoFileExists(t, g.profile("admin"))
 }
 
 func TestSetupLiveLeavesTheApprovalToTheSecondAdministrator(t *testing.T) {

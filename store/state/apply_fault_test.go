@@ -67,10 +67,10 @@ func TestFaultRefusesTheCommand(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := foundedAt(t, command.Version)
 			w.inReview("ses_1", triage(1, time.Hour))
-			w.ok(w.claim("ses_1", "cli_admin"))
+			w.ok(w.claim("ses_1", "cli_reviewer"))
 			w.tamper(func(tx *bolt.Tx) { tc.spoil(t, tx) })
 			before := rows(t, w)
-			a, f := w.faulty(w.vote("ses_1", "cli_admin", state.Approved))
+			a, f := w.faulty(w.vote("ses_1", "cli_reviewer", state.Approved))
 			if a.Refusal != string(state.Faulted) || !strings.Contains(f.Error(), tc.cause) {
 				t.Errorf("answer %v, fault %v", a, f)
 			}

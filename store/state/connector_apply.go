@@ -103,17 +103,10 @@ func diffConnectors(now, next *command.Policy) (all []connectorChange) {
 	return all
 }
 
-// logConnectorChanges adds an audit event for each connector that version n of the settings changes. It must be
+// logConnectorChanges adds an audit event for each connector that the next settings change. It must be
 // called before the new status is saved.
-func (a *applier) logConnectorChanges(kind string, n uint64) error {
-	if kind != Settings {
-		return nil
-	}
+func (a *applier) logConnectorChanges(next *command.Policy) error {
 	now, err := a.activeSettings()
-	if err != nil {
-		return err
-	}
-	next, err := a.loadSettings(n)
 	if err != nil {
 		return err
 	}

@@ -24,8 +24,7 @@ func (g *generator) deleteTenant() {
 	var holds []*command.Hold
 	g.view(func(v *state.View) { holds, _ = v.Holds("ten_a", "", 1000) })
 	for _, h := range holds {
-		for g.step(g.lift(h.Object)).Replay != nil {
-		}
+		g.pushThrough(func() *command.Command { return g.lift(h.Object) })
 	}
 	if g.step(by("cli_platform", g.requestAction("ten_a", "ten_b", "req_last", state.ActionDelete))).Refusal == string(state.UnderRetention) {
 		g.windDown()

@@ -282,20 +282,15 @@ func (g *generator) windDown() {
 		holds, _ = v.Holds("ten_a", "", 1000)
 		blocked, _ = v.Blocklist("ten_a", "", 1000)
 	})
-	insist := func(next func() *command.Command) { // a reused idempotency key may get in the way
-		for try, a := 0, g.step(next()); a.Replay != nil || a.Proposal != ""; try++ { // or it takes a second person
-			a = g.step(by(fmt.Sprint("cli_colleague_", try), next()))
-		}
-	}
 	for _, h := range holds {
-		insist(func() *command.Command { return g.lift(h.Object) })
+		g.pushThrough(func() *command.Command { return g.lift(h.Object) })
 	}
 	for _, b := range blocked {
-		insist(func() *command.Command { return g.unblock(b.Id) })
+		g.pushThrough(func() *command.Command { return g.unblock(b.Id) })
 	}
 	for _, id := range g.sessions {
 		if s := g.find(id); s != nil && (s.State != state.Erased || s.DetachedNs != 0) {
-			insist(func() *command.Command { return g.erase(s.Subject) })
+			g.pushThrough(func() *command.Command { return g.erase(s.Subject) })
 		}
 	}
 	g.advance(0)
@@ -439,5 +434,12 @@ func TestGeneratorFindsTheDefectsOfVersion4(t *testing.T) {
 	}
 	if len(missing) > 0 {
 		t.Errorf("not found: %q", slices.Sorted(maps.Keys(missing)))
+	}
+}
+
+// pushThrough repeats a command while a reused idempotency key gets in its way, or it takes a second person.
+func (g *generator) pushThrough(next func() *command.Command) {
+	for try, a := 0, g.step(next()); a.Replay != nil || a.Proposal != ""; try++ {
+		a = g.step(by(fmt.Sprint("cli_colleague_", try), next()))
 	}
 }

@@ -178,9 +178,6 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	if !rule.IsLegacy(a, sinceFourEyes) {
 		done.PolicyVersion = a.Events[0].PolicyVersion
 	}
-	if err := a.logConnectorChanges(p.Kind, s.Number); err != nil {
-		return err
-	}
 	if err := a.applySettings(p.Kind, s.Number, nil); err != nil {
 		return err
 	}
@@ -243,6 +240,9 @@ func (a *applier) applySettings(kind string, n uint64, alone *command.Actor) err
 	}
 	p, err := a.loadSettings(n)
 	if err != nil {
+		return err
+	}
+	if err := a.logConnectorChanges(p); err != nil {
 		return err
 	}
 	if err := a.applyListExclusions(p.GetWithout(), alone); err != nil {

@@ -286,10 +286,12 @@ func TestInheritReportsBranches(t *testing.T) {
 	w.ok(w.setBranch("cli_moved", "North"))
 	back := len(w.log)
 	w.ok(w.setBranch("cli_moved", "South"))
+	assert.Equal(t, "client_kept cli_moved", summary(inherit(t, replayed(t, w.log[:back]), w.s))[0], "after a move to another branch")
+
+	w.ok(w.setBranch("cli_moved", ""))
 	report := inherit(t, replayed(t, w.log[:back]), w.s)
-	if summary(report)[0] != "branch_gone cli_moved" || !strings.Contains(report[0].String(), `it is "North", and last it was "South"`) {
-		t.Errorf("the report is %v", report)
-	}
+	assert.Equal(t, "branch_gone cli_moved", summary(report)[0], "after the branch was taken away")
+	assert.Contains(t, report[0].String(), `it is "North"`)
 }
 
 // A node that joined after the time of the restore has had the keys like any other.

@@ -74,7 +74,8 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 				for _, e := range s.Evidence {
 					note(tally.CountRetaken, e.OnArrival)
 				}
-				first := !has(tally.CountApproved) && !has(tally.CountReview) && !has(tally.CountRejected)
+				first := !has(tally.CountApproved) && !has(tally.CountReview) && !has(tally.CountRejected) &&
+					!slices.Contains(s.Reasons, state.ReasonAwaitsList)
 				note(tally.CountApproved, first && s.Outcome == state.Approved)
 				note(tally.CountReview, first && s.Outcome == state.InReview)
 				note(tally.CountRejected, first && s.Outcome == state.Rejected)
@@ -159,10 +160,10 @@ func TestStatisticsOfACase(t *testing.T) {
 		w.ok(w.submit(id))
 		w.ok(w.complete(id, 1, state.InReview))
 	}
-	w.ok(w.claim("ses_early", "cli_admin"))
+	w.ok(w.claim("ses_early", "cli_reviewer"))
 	w.now += int64(2*time.Minute - time.Millisecond)
-	w.ok(w.vote("ses_early", "cli_admin", state.Approved))
-	w.ok(w.claim("ses_late", "cli_admin")) // and abandoned
+	w.ok(w.vote("ses_early", "cli_reviewer", state.Approved))
+	w.ok(w.claim("ses_late", "cli_reviewer")) // and abandoned
 	w.now += 2 * day
 	w.ok(w.settle("ses_late", state.Rejected))
 	got := w.counted(tally.AllBranches, 0, w.now+day)

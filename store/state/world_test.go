@@ -300,8 +300,8 @@ func (w *world) completeAt(session string, attempt uint32, outcome string, searc
 
 // settle decides a session in review, claiming it first if possible.
 func (w *world) settle(session, outcome string) *command.Command {
-	w.do(w.claim(session, "cli_admin"))
-	return w.vote(session, "cli_admin", outcome)
+	w.do(w.claim(session, "cli_reviewer"))
+	return w.vote(session, "cli_reviewer", outcome)
 }
 
 func (w *world) back(session string, attempt uint32, slot string) *command.Command {

@@ -152,7 +152,8 @@ func (s *Service) addSlot(ctx context.Context, c access.Caller, m keys.Method, a
 	}
 	slot, texts, err := add()
 	if m.Kind() == keys.File && isPathError(err) {
-		err = problem.New(problem.BadValue, "the key file cannot be created there").WithField("path").WithCause(err)
+		err = problem.New(problem.BadValue, "the key file cannot be created there").WithField("path").WithCause(err).
+			WithAdvice("give a path in a folder that exists on the server, and that the node may write to")
 	}
 	if facts["step"] = "done"; slot.Cluster {
 		facts["cluster"] = "true"

@@ -57,7 +57,7 @@ func (s *Service) SanctionsGap(ctx context.Context, tenant string) (string, erro
 			continue
 		}
 		if why := Outdated(l.Active, s.Now()); why != "" {
-			return fmt.Sprintf("the list %s is outdated: %s", l.Name, why), nil
+			return fmt.Sprintf("the list %s is outdated: %s; replace it, or take it back with 'gatehouse lists undo'", l.Name, why), nil
 		}
 		gap = ""
 	}

@@ -40,8 +40,8 @@ type GoLive struct {
 	Waived       bool   // a test lets tenants take people without going live
 	Now          func() time.Time
 
-	keysBesideData atomic.Pointer[[]string] // the paths that LocateKeyFiles has found
-	scraped        atomic.Pointer[time.Time]
+	keysElsewhere atomic.Pointer[[]string] // the paths that LocateKeyFiles has not found on the data's disk
+	scraped       atomic.Pointer[time.Time]
 }
 
 // NoteScrape records that a monitor has read the metrics.
@@ -50,7 +50,7 @@ func (g *GoLive) NoteScrape() { g.scraped.Store(new(g.Now())) }
 // LocateKeyFiles finds out whether a key file is on the data's file system. It runs apart from the node's reports,
 // because the key file's medium may hang.
 func (g *GoLive) LocateKeyFiles(context.Context) {
-	g.keysBesideData.Store(new(slices.DeleteFunc(g.keyFiles(), func(path string) bool { return !datadir.IsOnSameDisk(g.Data, path) })))
+	g.keysElsewhere.Store(new(slices.DeleteFunc(g.keyFiles(), func(path string) bool { return datadir.IsOnSameDisk(g.Data, path) })))
 }
 
 // keyFiles returns the paths at which a file may unseal the node.
@@ -63,13 +63,14 @@ func (g *GoLive) keyFiles() (paths []string) {
 	return paths
 }
 
-// Observed returns the results of LocateKeyFiles and NoteScrape. It looks again at a key file on the data's disk, which
-// cannot hang, so that its removal counts at once.
+// Observed returns the results of LocateKeyFiles and NoteScrape. It looks by itself at a key file that was on the data's disk,
+// which cannot hang, or has just been written, so that a change counts at once.
 func (g *GoLive) Observed() (keyBesideData bool, scraped time.Time) {
-	isStillThere := func(path string) bool {
-		return slices.Contains(g.keyFiles(), path) && datadir.IsOnSameDisk(g.Data, path)
+	elsewhere := g.keysElsewhere.Load()
+	isBesideData := func(path string) bool {
+		return !slices.Contains(*elsewhere, path) && datadir.IsOnSameDisk(g.Data, path)
 	}
-	return slices.ContainsFunc(opt.Value(g.keysBesideData.Load()), isStillThere), opt.Value(g.scraped.Load())
+	return elsewhere != nil && slices.ContainsFunc(g.keyFiles(), isBesideData), opt.Value(g.scraped.Load())
 }
 
 // finding is what is wrong with an item, and the command that fixes it. The zero value passes.

@@ -84,7 +84,9 @@ func TestOneCallSettlesEveryKind(t *testing.T) {
 	}, {
 		"list_undo",
 		func() {
-			one.Do(t, "POST", "/v1/lists/watch/activate", importList(t, one, "w-1,organisation,Utopia Trading", "w-3,organisation,Utopia Sea").versionBody())
+			if longer := importList(t, one, "w-1,organisation,Utopia Trading", "w-3,organisation,Utopia Sea"); longer.Waiting != nil {
+				one.Do(t, "POST", "/v1/lists/watch/activate", longer.versionBody()).Want(t, 200)
+			}
 			active := one.Do(t, "GET", "/v1/lists/watch", nil).Text(t, "active.id")
 			one.Do(t, "POST", "/v1/lists/watch/undo", appliancetest.JSON(map[string]string{"version": active})).Refused(t, "second-person")
 		},

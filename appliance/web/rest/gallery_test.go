@@ -67,7 +67,7 @@ func TestGallery(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
-	op, officer, admin := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
+	op, officer, admin := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Admin
 	p := appliancetest.Evidence(t)
 	monitor := home.Key(t, access.Monitor)
 	empty := getGallery(t, monitor)

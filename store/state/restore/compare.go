@@ -88,6 +88,9 @@ func (m *merger) reportCluster() error {
 		if then != nil && then.ScreensElsewhere != now.ScreensElsewhere {
 			m.report.add(tenantKept, now.Id, "screens_elsewhere", "Whether the bank screens in another system stays as it was recorded last.")
 		}
+		if then != nil && then.ListsWaivedUntilNs != now.ListsWaivedUntilNs {
+			m.report.add(tenantKept, now.Id, "lists_waived", "The waiver of a current sanctions list stays as it was recorded last.")
+		}
 		if then != nil && then.FaceIndex != now.FaceIndex {
 			m.report.add(tenantKept, now.Id, "face_index", "The HNSW index stays enabled or disabled, as it was last.")
 		}

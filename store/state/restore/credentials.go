@@ -195,7 +195,7 @@ func (m *merger) mergeClientLimits(c, now *command.Client) error {
 	if proto.Equal(c, then) {
 		return nil
 	}
-	m.report.add(clientKept, c.Tenant, c.Id, "The client was limited later: it got a branch, or lost the right to vouch. The limit stays.")
+	m.report.add(clientKept, c.Tenant, c.Id, "The client was limited later: it got a branch or another one, or lost the right to vouch. The limit stays.")
 	a := m.newEdit(c.Tenant)
 	return errors.Join(a.Store(table.Clients, table.Key(c.Tenant, c.Id), c), m.flush(a))
 }

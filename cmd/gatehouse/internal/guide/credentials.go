@@ -101,14 +101,14 @@ func (g *guide) createClient(ctx context.Context, file string, isThere bool, nam
 	})
 }
 
-// hasClient reports whether a client that is not revoked has a role.
-func (g *guide) hasClient(ctx context.Context, role api.Role) (bool, error) {
+// hasClient reports whether a client that is not revoked matches.
+func (g *guide) hasClient(ctx context.Context, matches func(api.Client) bool) (bool, error) {
 	for cursor := ""; ; {
 		page, err := g.node.Clients(ctx, cursor)
 		if err != nil {
 			return false, err
 		}
-		if slices.ContainsFunc(page.Clients, func(c api.Client) bool { return c.RevokedAt == nil && slices.Contains(c.Roles, role) }) {
+		if slices.ContainsFunc(page.Clients, func(c api.Client) bool { return c.RevokedAt == nil && matches(c) }) {
 			return true, nil
 		}
 		cursor = cli.ValueOr(page.Next, "")
@@ -119,7 +119,7 @@ func (g *guide) hasClient(ctx context.Context, role api.Role) (bool, error) {
 }
 
 func (g *guide) createOfficer(ctx context.Context) error {
-	isThere, err := g.hasClient(ctx, api.RoleCompliance)
+	isThere, err := g.hasClient(ctx, func(c api.Client) bool { return slices.Contains(c.Roles, api.RoleCompliance) })
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (g *guide) createOfficer(ctx context.Context) error {
 }
 
 func (g *guide) createVouchingKey(ctx context.Context) error {
-	isThere, err := g.hasClient(ctx, api.RoleOperator)
+	isThere, err := g.hasClient(ctx, func(c api.Client) bool { return cli.ValueOr(c.MayVouch, false) })
 	if err != nil {
 		return err
 	}

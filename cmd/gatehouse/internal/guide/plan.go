@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/gatehouse/internal/kyc"
 )
 
 // maxPlan is a hundred times the size of a plan.
@@ -56,6 +57,12 @@ func (g *guide) readPlan(args []string) error {
 	d := strictyaml.Read(text, &g.plan)
 	if d.IsReadable() && g.plan.ScreensElsewhere && len(g.plan.SanctionsList) > 0 {
 		d.AddMistake("screens_elsewhere", "choose either sanctions_list or screens_elsewhere")
+	}
+	periods := g.plan.Retention
+	for _, p := range [][2]string{{"pictures", periods.Pictures}, {"templates", periods.Templates}, {"results", periods.Results}} {
+		if _, err := kyc.ParsePeriod(p[1]); p[1] != "" && err != nil {
+			d.AddMistake("retention."+p[0], "%v", err)
+		}
 	}
 	if err := d.Err(); err != nil {
 		return &cli.InputError{File: g.file, Err: err}

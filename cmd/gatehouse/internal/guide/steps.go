@@ -70,6 +70,12 @@ func (g *guide) moveKeyFile(ctx context.Context) error {
 			return err
 		}
 	}
+	if isOpen, err = g.isOpen(ctx, health.KeyCondition); err != nil {
+		return err
+	}
+	if isOpen {
+		return cli.Refusef(g.plan.KeyFile, "a key file is still on the data's disk; give a path on another file system, and see 'gatehouse ready'")
+	}
 	g.call.Warn("if the node's flags or settings have a seal-file, change it to " + g.plan.KeyFile)
 	return nil
 }
@@ -169,14 +175,19 @@ func (g *guide) activateList(ctx context.Context) error {
 		return err
 	}
 	for _, list := range all.Lists {
-		if list.Waiting == nil || list.Active != nil {
+		if list.Waiting == nil || list.Active != nil || cli.ValueOr(list.Waiting.Outdated, false) {
 			continue
 		}
 		if err := g.execute(ctx, "lists activate", append(asOfficer, list.Name, list.Waiting.Id)); err != nil {
 			return err
 		}
 	}
-	return nil
+
+	// From the second administrator on, another list could take two officers.
+	if isOpen, err = g.isOpen(ctx, health.ScreeningCondition); err != nil || !isOpen {
+		return err
+	}
+	return cli.Refusef(strings.Join(g.plan.SanctionsList, ", "), "this is no current sanctions list; download the publisher's latest files")
 }
 
 func (g *guide) askForList(ctx context.Context) error {

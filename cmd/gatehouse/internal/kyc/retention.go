@@ -169,18 +169,24 @@ func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []stri
 	}
 }
 
+// ParsePeriod returns the months of a period such as 18m or 5y.
+func ParsePeriod(text string) (months int, err error) {
+	unit := map[string]int{"m": 1, "y": 12}[text[max(0, len(text)-1):]]
+	n, err := strconv.Atoi(text[:max(0, len(text)-1)])
+	if err != nil || unit == 0 || n < 1 || n > 1200 {
+		return 0, errors.New("expected a number of months or years like 18m or 5y")
+	}
+	return n * unit, nil
+}
+
 // definePeriods defines the flags that take a period such as 18m or 5y, in months.
 func definePeriods(fs *flag.FlagSet, p *api.RetentionPeriods) {
 	*p = api.RetentionPeriods{Pictures: 60, Templates: 60, Results: 60}
 	period := func(set func(months int), name, usage string) {
 		fs.Func(name, usage, func(text string) error {
-			unit := map[string]int{"m": 1, "y": 12}[text[max(0, len(text)-1):]]
-			n, err := strconv.Atoi(text[:max(0, len(text)-1)])
-			if err != nil || unit == 0 || n < 1 || n > 1200 {
-				return errors.New("expected a number of months or years like 18m or 5y")
-			}
-			set(n * unit)
-			return nil
+			months, err := ParsePeriod(text)
+			set(months)
+			return err
 		})
 	}
 	period(func(n int) { p.Pictures = n }, "pictures", "keep pictures for this `TIME` (default: 5y)")
