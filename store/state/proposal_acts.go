@@ -77,14 +77,17 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 
 // appointsAdministrator reports whether the actor gives somebody an administrator's role, and nobody could approve that: the first
 // administrator appoints the second, or an emergency credential replaces lost ones, who are tied to it for the cooling-off period.
+// Any other power that comes with the role still takes two.
 func (a *applier) appointsAdministrator(roles []string) bool {
-	isAdministrator := slices.Contains(roles, TenantAdmin) || slices.Contains(roles, PlatformAdmin)
-	return isAdministrator && (a.mayAppointAlone() || a.isEmergencyActor())
+	hasOtherPower := slices.ContainsFunc(roles, func(role string) bool { return decidesOrVouches(role) && !administers(role) })
+	return slices.ContainsFunc(roles, administers) && !hasOtherPower && (a.mayAppointAlone() || a.isEmergencyActor())
 }
+
+func administers(role string) bool { return role == PlatformAdmin || role == TenantAdmin }
 
 // decides reports whether a role can vote on a case, change what decides, or grant such a role.
 func decides(role string) bool {
-	return role == PlatformAdmin || role == TenantAdmin || role == "compliance" || role == "reviewer"
+	return administers(role) || role == "compliance" || role == "reviewer"
 }
 
 // decidesOrVouches is decides for a user, because a teller in the console vouches for selfies.

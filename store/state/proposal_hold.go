@@ -193,11 +193,11 @@ func takesTwo(r db.Scanner, tenant string) bool {
 	if errors.Is(err, ErrNotFound) { // the command's rule refuses it
 		return false
 	}
-	return err != nil || hasHadColleagues(t) || hasBroughtPeople(r, t)
+	return err != nil || HasHadColleagues(t) || hasBroughtPeople(r, t)
 }
 
-// hasHadColleagues reports whether a tenant has ever had two administrators. Losing one does not leave the other in charge.
-func hasHadColleagues(t *command.Tenant) bool {
+// HasHadColleagues reports whether a tenant has ever had two administrators. Losing one does not leave the other in charge.
+func HasHadColleagues(t *command.Tenant) bool {
 	return t.GetHasHadTwoAdmins() || t.GetLiveSinceNs() != 0
 }
 
@@ -212,7 +212,7 @@ func hasBroughtPeople(r db.Scanner, t *command.Tenant) (found bool) {
 // mayAppointAlone reports whether the actor is the first administrator of a live tenant that has never had a second.
 func (a *applier) mayAppointAlone() bool {
 	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
-	return err == nil && isLive(a, a.Tenant) && !hasHadColleagues(t)
+	return err == nil && isLive(a, a.Tenant) && !HasHadColleagues(t)
 }
 
 // TakesTwo reports whether a tenant's acts need a second person.

@@ -184,6 +184,11 @@ func TestEmergencyAccessReplacesLostAdministrators(t *testing.T) {
 			assert.Empty(t, w.ok(w.newClient("cli_rescue", id, state.TenantAdmin)).Proposal, "%s: the proposal of an administrator", name)
 		}
 		assert.NotEmpty(t, w.ok(w.newClient("cli_rescue", "cli_5", "reviewer")).Proposal, "%s: the proposal of a reviewer", name)
+		for _, role := range []string{"compliance", "reviewer", "operator"} {
+			both := by("cli_rescue", w.command(command.Type_CREATE_CLIENT, "ten_a",
+				&command.CreateClient{Client: client("ten_a", "cli_"+role, state.TenantAdmin, role)}))
+			assert.NotEmpty(t, w.ok(both).Proposal, "%s: the proposal of an administrator who is also %s", name, role)
+		}
 
 		first := w.newClient("cli_3", "cli_6", "reviewer")
 		w.ok(first)

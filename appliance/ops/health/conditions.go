@@ -33,7 +33,10 @@ const (
 const (
 	administratorsTitle = "There is a second administrator"
 	createAdministrator = "gatehouse client create --name second-admin --out second-admin.json --role tenant_admin"
-	askTheCluster       = "ask the cluster's administrators to run 'gatehouse ready'"
+
+	// replaceAdministrator is the way once nobody is left to approve a new administrator.
+	replaceAdministrator = "gatehouse emergency-access --data DIR --out FILE, and with that profile: " + createAdministrator
+	askTheCluster        = "ask the cluster's administrators to run 'gatehouse ready'"
 )
 
 // Conditions are items of the go-live check, in the order in which they are best met.
@@ -190,9 +193,13 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 		return nil, err
 	}
 	var hasGoneLive, hasTwoAdministrators bool
+	appoint := createAdministrator
 	if err := g.State.View(func(v *state.View) (err error) {
 		if hasGoneLive, err = v.HasAnyGoneLive(); err != nil {
 			return err
+		}
+		if hasGoneLive {
+			appoint = replaceAdministrator
 		}
 		hasTwoAdministrators, err = v.HasTwoPlatformAdmins()
 		return err
@@ -220,7 +227,7 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 		failIf(!hasBackup, "there is no backup", fix("gatehouse backup enable --to DIR --keys-to DIR --new-secret")),
 		failIf(!g.Backup.HasCopy(), "the first backup is not written yet", fix("gatehouse backup status")))
 	all.add(AdministratorsCondition, administratorsTitle,
-		failIf(!hasTwoAdministrators, "the cluster has only one administrator", fix(createAdministrator+" --role platform_admin")))
+		failIf(!hasTwoAdministrators, "the cluster has only one administrator", fix(appoint+" --role platform_admin")))
 	return all, nil
 }
 
@@ -229,6 +236,7 @@ func isSilent(m membership.MemberStatus) bool { return m.Report.Setup == nil || 
 // TenantConditions returns the conditions that each tenant must meet by itself.
 func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Conditions, err error) {
 	var hasTwoAdministrators, screensElsewhere bool
+	appoint := createAdministrator
 	var retention *command.Retention
 	if err := g.State.View(func(v *state.View) error {
 		t, err := v.Tenant(tenant)
@@ -236,6 +244,9 @@ func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Condi
 			return err
 		}
 		screensElsewhere = t.ScreensElsewhere
+		if state.HasHadColleagues(t) {
+			appoint = replaceAdministrator
+		}
 		if hasTwoAdministrators, err = v.HasTwoHolders(tenant, state.TenantAdmin); err != nil {
 			return err
 		}
@@ -252,7 +263,7 @@ func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Condi
 	}
 
 	all.add(AdministratorsCondition, administratorsTitle,
-		failIf(!hasTwoAdministrators, "the tenant has only one administrator (an invited user counts after the first sign-in)", createAdministrator))
+		failIf(!hasTwoAdministrators, "the tenant has only one administrator (an invited user counts after the first sign-in)", appoint))
 	all.add(RetentionCondition, "Data is deleted in time", checkRetention(retention))
 	all.add(ScreeningCondition, "Customers are screened",
 		failIf(gap != "", gap+" (a compliance officer imports one, or two people run 'gatehouse lists elsewhere')",

@@ -247,6 +247,9 @@ func (m *merger) reportLostRows() error {
 			if at := table.SplitKey(k, 2); then.GetNumber() != now.Number || then.GetNewest() != now.Newest {
 				text := fmt.Sprintf("Later changes of the %s are undone: version %d is in force, and last it was version %d.",
 					at[1], then.GetNumber(), now.Number)
+				if then.GetNumber() == now.Number {
+					text = fmt.Sprintf("Later proposals for the %s are gone. Version %d stays in force.", at[1], now.Number)
+				}
 				m.report.add(policyGone, at[0], at[1], text)
 			}
 			return err

@@ -46,6 +46,10 @@ func (r Request) MayApprove() bool { return r.WhyNot == "" }
 func (r Request) ToConfirm() []string {
 	facts := r.facts
 	switch r.Kind {
+	case state.ProposedRules, state.ProposedSettings:
+		facts = append(facts, fmt.Sprintf("the new version: gatehouse %s show --version %d", r.Kind.Spec().Name, r.Proposal.Number))
+	case state.ProposedListVersion:
+		facts = append(facts, "the changed entries: gatehouse lists show "+r.Object)
 	case state.ProposedTenantDeletion, state.ProposedTenantExport:
 		tenant := r.Row.(*command.Tenant)
 		facts = append(facts, "tenant: "+tenant.Name)

@@ -85,7 +85,7 @@ func userChange(e *command.Event) string {
 	case audit.UserReset:
 		return "a reset, whose link the proposer has"
 	}
-	return "new roles"
+	return "new roles, for an account whose link an administrator may have used"
 }
 
 // describeTrust says who gets which role from an issuer, and whom the node trusts to be that issuer.

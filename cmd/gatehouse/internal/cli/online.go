@@ -36,6 +36,9 @@ func IsNodeError(err error) bool {
 func (c *Call) FailOnline(err error) int {
 	p := DescribeOnline(err)
 	c.printError(OneLine(ErrorText(err)), p)
+	if p.Secret != "" && !c.JSON && !c.JSONL {
+		fmt.Fprintf(c.Out, "This is shown only once, and works after the approval:\n\n  %s\n", OneLine(p.Secret))
+	}
 	return p.Exit
 }
 

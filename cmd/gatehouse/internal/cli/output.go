@@ -58,9 +58,6 @@ func (o *Output) IsTerminal() bool {
 func (c *Call) Fail(err error) int {
 	p := ErrorProblem(err)
 	c.printError(p.Detail, p)
-	if p.Secret != "" && !c.JSON && !c.JSONL {
-		fmt.Fprintf(c.Out, "This is shown only once, and works after the approval:\n\n  %s\n", OneLine(p.Secret))
-	}
 	return p.Exit
 }
 
