@@ -81,6 +81,7 @@ func startPopulatedNode(t *testing.T, options ...appliancetest.Option) *populate
 	t.Helper()
 	n := appliancetest.Start(t, append(options, appliancetest.Port(), appliancetest.Trial())...)
 	h := &populatedNode{Node: n, superuser: n.Home.NewKey(t, access.Roles()...), ids: appliancetest.UnknownIDs()}
+	h.ids["mode"] = "trial"
 	p := appliancetest.Evidence(t)
 	s := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
 	h.ids["session"], h.ids["subject"] = s.Text(t, "id"), s.Text(t, "subject")

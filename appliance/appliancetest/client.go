@@ -334,9 +334,14 @@ func (n *Tenant) NewKey(t testing.TB, roles ...access.Role) *Client {
 // clientWithKey returns the tenant's newest client, whose key is given.
 func (n *Tenant) clientWithKey(t testing.TB, key string) *Client {
 	t.Helper()
-	var all api.Clients
-	n.Admin.Do(t, "GET", "/v1/clients?limit=200", nil).Want(t, 200).JSON(t, &all)
-	return &Client{Key: key, ID: all.Clients[len(all.Clients)-1].Id, node: n.Admin.node}
+	for query := ""; ; {
+		var page api.Clients
+		n.Admin.Do(t, "GET", "/v1/clients?limit=200"+query, nil).Want(t, 200).JSON(t, &page)
+		if page.Next == nil {
+			return &Client{Key: key, ID: page.Clients[len(page.Clients)-1].Id, node: n.Admin.node}
+		}
+		query = "&cursor=" + *page.Next
+	}
 }
 
 // Invite invites a user, and returns their id and the path of their link.

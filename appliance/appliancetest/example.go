@@ -35,7 +35,7 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		path = strings.Replace(path, "{session}", have["abandoned"], 1)
 	}
 	if strings.HasPrefix(r.Path, "/v1/tenant-imports/") {
-		return importExample(t, r)
+		return importExample(t, r, have["mode"] == "trial")
 	}
 	if strings.HasPrefix(r.Path, "/v1/lists/") {
 		path = strings.Replace(path, "{entry}", "w-1", 1)
@@ -192,7 +192,7 @@ func described(t testing.TB, r access.Route) (body *Body, headers []string) {
 func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	t.Helper()
 	if r.Operation == "abandonTenantImport" {
-		c.CutImport(t, UnfinishedImport, EmptyExport(t, UnfinishedImport))
+		c.CutImport(t, UnfinishedImport, emptyExport(t, UnfinishedImport, c.node.config.AcceptSpecimens))
 	}
 	decision := map[string]string{"outcome": "rejected", "reason": "withdrawn"} // approving the entered identity would take two people
 	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"},

@@ -25,13 +25,18 @@ const UnfinishedImport = "ten_06c2t0e6o1qk5f3b2a1s9d8f7g"
 // EmptyExport returns the decrypted export of a tenant that has one client and nothing else, and is named after its id.
 func EmptyExport(t testing.TB, tenant string) *Body {
 	t.Helper()
+	return emptyExport(t, tenant, false)
+}
+
+func emptyExport(t testing.TB, tenant string, isTrial bool) *Body {
+	t.Helper()
 	origin := "clu_other/" + tenant + "/e1"
 	secret, public, err := note.GenerateKey(rand.Reader, origin)
 	require.NoError(t, err)
 	var out bytes.Buffer
 	signer, err1 := note.NewSigner(secret)
 	w, err2 := tenantfile.NewWriter(&out, tenantfile.Manifest{ID: "req_1", Cluster: "clu_other", Tenant: tenant, Name: tenant, Origin: origin,
-		Created: time.Now(), CommandVersion: command.Version, Keys: []string{public},
+		Created: time.Now(), CommandVersion: command.Version, Keys: []string{public}, Trial: isTrial,
 		Tables: []tenantfile.Table{{Name: "tenants", Rows: 1}, {Name: "clients", Rows: 1}}},
 		&keys.TenantSecrets{Keys: []keys.TenantSecret{{Version: 1, Key: []byte(rand.Text() + "123456")}}})
 	client := &command.Client{Id: id.New(id.Client, time.Now(), rand.Reader), Tenant: tenant, Name: "administrator"}
@@ -46,12 +51,12 @@ func EmptyExport(t testing.TB, tenant string) *Body {
 }
 
 // importExample is Example for the routes that name the tenant of an import.
-func importExample(t testing.TB, r access.Route) (path string, body *Body, headers []string) {
+func importExample(t testing.TB, r access.Route, isTrial bool) (path string, body *Body, headers []string) {
 	t.Helper()
 	tenant := UnfinishedImport
 	if r.Operation == "importTenant" {
 		tenant = id.New(id.Tenant, time.Now(), rand.Reader)
-		body = EmptyExport(t, tenant)
+		body = emptyExport(t, tenant, isTrial)
 	}
 	return strings.Replace(r.Path, "{tenant}", tenant, 1), body, nil
 }

@@ -26,12 +26,14 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 	for _, name := range []string{"one", "another"} { // the same face, so the second goes to review
 		require.NoError(t, c.verify(t.Context(), c.branch[leader], name))
 	}
-	taken, err := retry(t.Context(), func() (*api.Case, error) { return c.branch[leader].NextCase(t.Context(), "take", "") })
+	leader.createClient(t, "reviewer", "reviewer") // the branch has sent the session, and so has no vote
+	reviewer := c.failoverClient("reviewer")
+	taken, err := retry(t.Context(), func() (*api.Case, error) { return reviewer.NextCase(t.Context(), "take", "") })
 	require.NoError(t, err)
 
 	c.transferLeadership(leader) // the load may have caused an election
 	decide := func(key string, d api.CaseDecision) (*api.Case, error) {
-		return retry(t.Context(), func() (*api.Case, error) { return c.anyNode.DecideCase(t.Context(), key, taken.Id, d) })
+		return retry(t.Context(), func() (*api.Case, error) { return reviewer.DecideCase(t.Context(), key, taken.Id, d) })
 	}
 	approve := api.CaseDecision{Outcome: api.CaseOutcomeApproved, Reason: api.CaseReasonOtherOnFile}
 	writeFile(t, armed, []byte(killpoint.Agreed))

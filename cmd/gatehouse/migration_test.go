@@ -70,7 +70,7 @@ func TestModelMigration(t *testing.T) {
 	verify("customer")
 	testwait.For(t, "the shadow's figures", func() bool { return status().Shadow != nil })
 	says(0, "admin", "models canary --percent 10", "PROPOSED")
-	says(3, "first", "models canary", "two colleagues")
+	says(3, "first", "models canary", "cannot be the second person")
 	says(0, "admin", "models withdraw", "stage shadow")
 	for range 2 {
 		says(0, "first", "models canary --percent 10", "PROPOSED", "by first (", "does not count")

@@ -32,16 +32,16 @@ func TestExampleRegistryApprovesNationalCards(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	s, dir := startNode(t, "--webhook-allow", "127.0.0.1/32"), t.TempDir()
-	s.createClient(t, "branch", "operator", "reviewer", "tenant_admin")
-	s.createClient(t, "second", "tenant_admin")
+	s.createClient(t, "branch", "operator", "reviewer")
 	people, settings, card := filepath.Join(dir, "people.csv"), filepath.Join(dir, "bank.yaml"), filepath.Join(dir, "card.jpg")
-	secret := runJSON[struct{ Secret string }](t, s, "branch", "connector", "secret", "civil").Secret
+	secret := runJSON[struct{ Secret string }](t, s, "admin", "connector", "secret", "civil").Secret
 	require.NoError(t, os.WriteFile(settings, fmt.Appendf(nil, `format: 1
 connectors: [{name: civil, url: '%s', timeout_seconds: 30, send: [issuer, personal_number, surname, given_names, birth_date, selfie]}]
 proofs: [{by: registry, connector: civil, type: identity_card, issuers: [IDN, NGA]}]
 `, startExampleRegistry(t, secret, people)), 0o600), "writing the settings")
-	proposed := runJSON[struct{ Waiting struct{ Change uint64 } }](t, s, "branch", "settings", "activate", settings)
-	runJSON[jsonObject](t, s, "second", "settings", "approve", fmt.Sprint(proposed.Waiting.Change))
+	s.createClient(t, "second", "tenant_admin")
+	proposed := s.runAs(t, "admin", "settings", "activate", settings, "--json")
+	s.runAs(t, "second", "approvals", "approve", decodeOne[struct{ Error struct{ Proposal string } }](t, proposed.stdout).Error.Proposal).requireSuccess(t)
 
 	reference := filepath.Join(dir, "reference")
 	require.NoError(t, os.WriteFile(reference, []byte("K-1"), 0o600), "writing the reference")

@@ -315,7 +315,7 @@ func refillTrustStore(in *incident) {
 	issuer, err := testissuer.New(testissuer.Options{Seed: "runbook"})
 	require.NoError(in.t, err)
 	writeFile(in.t, filepath.Join(in.dir, "csca.cer"), issuer.CSCA.Raw)
-	in.run("for who in first second; do gatehouse client create --name $who --role compliance --role tenant_admin --out $who.json; done")
+	in.run("for who in first second; do gatehouse client create --name $who --role compliance --out $who.json; done")
 	approve := func(preview string) {
 		in.set("VERSION", in.find(`lst_\w+`, in.find(`approve lst_\w+`, preview)))
 		in.do("trust approve VERSION", "--profile second.json")

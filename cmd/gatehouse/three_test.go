@@ -102,7 +102,7 @@ func (c *testCluster) createClients() {
 		require.NoError(c, err)
 		return n
 	}
-	c.anyNode, c.branch, c.admin = call("branch", strings.Join(servers, ",")), map[*testNode]*client.Client{}, map[*testNode]*client.Client{}
+	c.anyNode, c.branch, c.admin = c.failoverClient("branch"), map[*testNode]*client.Client{}, map[*testNode]*client.Client{}
 	for _, s := range c.nodes {
 		c.branch[s], c.admin[s] = call("branch", s.Address), call("admin", s.Address)
 	}
@@ -325,4 +325,21 @@ func (c *testCluster) assertNoLostWritesOn(s *testNode) {
 			}
 		}
 	}
+}
+
+// failoverClient returns a client of all nodes, with the key of one of the first node's profiles.
+func (c *testCluster) failoverClient(profile string) *client.Client {
+	c.Helper()
+	var config client.Config
+	var servers []string
+	for _, s := range c.nodes {
+		config.CA = append(config.CA, readFile(c.T, s.CA)...)
+		servers = append(servers, s.Address)
+	}
+	config.Server = strings.Join(servers, ",")
+	config.Key = c.nodes[0].key(c.T, profile)
+
+	n, err := client.New(config)
+	require.NoError(c, err)
+	return n
 }

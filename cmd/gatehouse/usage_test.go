@@ -75,11 +75,20 @@ func TestFlagsOfTheReleases(t *testing.T) {
 	require.NotEmpty(t, files, "files")
 	for _, file := range files {
 		for line := range strings.Lines(string(readFile(t, file))) {
-			if line = strings.TrimSpace(line); !slices.Contains(now, line) {
+			if line = strings.TrimSpace(line); !slices.Contains(now, line) && !isRetiredFlag(t, line) {
 				t.Errorf("%s: '%s' is gone, or was changed", file, line)
 			}
 		}
 	}
+}
+
+// isRetiredFlag reports whether a command still takes a flag that its help leaves out.
+func isRetiredFlag(t *testing.T, line string) bool {
+	if !strings.Contains(line, " --") {
+		return false
+	}
+	return gatehouse(t, append(words(strings.Replace(line, "VALUE", "2", 1)), "--help")...).code == 0 &&
+		gatehouse(t, append(words(line), "--no-such-flag", "--help")...).code != 0
 }
 
 func TestWrongUsage(t *testing.T) {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -105,6 +106,9 @@ func (a *applier) applyTenantChoices(choices *command.TenantChoices) error {
 	if choices.Live {
 		t.LiveSinceNs = max(a.ProposedAtNs, 1)
 		note(audit.TenantLive, "tenant", t.Id)
+		if err := a.untieAdministrators(t.Id); err != nil {
+			return err
+		}
 	}
 
 	for i, e := range events {
@@ -114,6 +118,31 @@ func (a *applier) applyTenantChoices(choices *command.TenantChoices) error {
 		}
 	}
 	return a.Store(table.Tenants, table.Key(t.Id), t)
+}
+
+// untieAdministrators lets a tenant's only two administrators count as two at once, as in a new tenant. One of them may have just
+// created the other, to meet the conditions.
+func (a *applier) untieAdministrators(tenant string) error {
+	var all []*command.Client
+	var err error
+	a.Scan(table.Clients, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		var c *command.Client
+		if c, err = db.Load[command.Client](a, table.Clients, k); err == nil && c.RevokedNs == 0 && slices.Contains(c.Roles, TenantAdmin) {
+			all = append(all, c)
+		}
+		return err == nil
+	})
+	if err != nil || len(all) != 2 {
+		return err
+	}
+
+	for i, c := range all {
+		if other := all[1-i]; c.Issuer.GetId() == other.Id && other.EmergencySecretNs == 0 {
+			c.Issuer = nil
+			return a.Store(table.Clients, table.Key(tenant, c.Id), c)
+		}
+	}
+	return nil
 }
 
 func (a *applier) grantVouching(tenant, client string) error {

@@ -78,6 +78,17 @@ func TestFinalisingAppliesTheChoicesOnce(t *testing.T) {
 	assert.False(t, w.s.IsTrial(), "a live cluster has become a trial")
 }
 
+func TestTheSecondAdministratorCountsOnceFinalised(t *testing.T) {
+	w := foundedAt(t, 8)
+	w.ok(w.newClient("cli_admin", "cli_2", state.TenantAdmin))
+	w.ok(w.command(command.Type_FINALISE, "", &command.Finalise{Version: 9, Tenants: []*command.TenantChoices{{Tenant: "ten_a", Live: true}}}))
+
+	first := w.newClient("cli_admin", "cli_3", "reviewer")
+	require.NotEmpty(t, w.ok(first).Proposal, "the proposal")
+	w.ok(w.sentBy("cli_2", first))
+	assert.True(t, w.hasClient("cli_3"), "whether the approval has counted")
+}
+
 func TestTrialNeverGoesLive(t *testing.T) {
 	w := foundedAt(t, 8)
 	w.ok(w.command(command.Type_FINALISE, "", &command.Finalise{Version: 9, Trial: true}))

@@ -130,15 +130,15 @@ func (a *applier) passToReviewers(c *command.Case, t *command.Triage) error {
 	if err := a.raiseUrgency(c, t); err != nil {
 		return err
 	}
-	if !isQueued { // the end of its verification queues it
-		return a.saveCase(c)
-	}
-
 	if s, err := a.loadLiveSession(c.Session); err != nil {
 		return err
 	} else if s != nil {
 		tally.Count(&a.Context, s, tally.Of(tally.CountReview, "", 1))
 	}
+	if !isQueued { // the end of its verification queues it
+		return a.saveCase(c)
+	}
+
 	if err := a.startReview(c); err != nil {
 		return err
 	}

@@ -404,7 +404,14 @@ func (a *applier) completeJob(p *command.Complete) error {
 		}
 	}
 	isFirstResult := s.Outcome == "" || hasWaited
-	a.countResult(s, p, isFirstResult && !a.beginsWaitForList(p))
+	beginsWait := isFirstResult && a.beginsWaitForList(p)
+	switch {
+	case beginsWait: // in case the reviewers get it
+		s.InReviewNs = a.ProposedAtNs
+	case hasWaited:
+		s.InReviewNs = 0
+	}
+	a.countResult(s, p, isFirstResult && !beginsWait)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
 	s.Assurance, s.Presence, s.CloningExcluded = p.Assurance, p.Presence, p.CloningExcluded

@@ -74,8 +74,10 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 				for _, e := range s.Evidence {
 					note(tally.CountRetaken, e.OnArrival)
 				}
-				first := !has(tally.CountApproved) && !has(tally.CountReview) && !has(tally.CountRejected) &&
-					!slices.Contains(s.Reasons, state.ReasonAwaitsList)
+				first := !has(tally.CountApproved) && !has(tally.CountReview) && !has(tally.CountRejected)
+				if its, _ := v.Case(s.Tenant, s.Id); s.Outcome == state.InReview && (its == nil || state.AwaitsList(its)) {
+					first = false // it waits for a list, or has ended while it did
+				}
 				note(tally.CountApproved, first && s.Outcome == state.Approved)
 				note(tally.CountReview, first && s.Outcome == state.InReview)
 				note(tally.CountRejected, first && s.Outcome == state.Rejected)

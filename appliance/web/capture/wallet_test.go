@@ -28,9 +28,7 @@ wallet:
 // agreeOnSettings has two people of a tenant activate settings.
 func agreeOnSettings(t testing.TB, tenant *appliancetest.Tenant, text string) {
 	t.Helper()
-	first, second := tenant.Key(t, access.TenantAdmin), tenant.Key(t, access.Compliance)
-	change := first.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})).Want(t, 200).Number(t, "waiting.change")
-	second.Do(t, "POST", "/v1/settings/approval", appliancetest.JSON(map[string]any{"change": change, "approve": true})).Want(t, 200)
+	tenant.Colleague(t).Approve(t, tenant.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})))
 }
 
 // atWallet takes a new customer to the page that offers the wallet, and returns the address of its request.

@@ -237,6 +237,7 @@ func TestEveryActIsInTheLog(t *testing.T) {
 	n := appliancetest.Start(t, appliancetest.Port(), appliancetest.Trial()) // so that one person can do every act
 	all := n.Home.NewKey(t, access.Roles()...)
 	have := appliancetest.UnknownIDs()
+	have["mode"] = "trial"
 	have["client"], have["tenant"] = n.Home.NewKey(t, access.Monitor).ID, n.Home.ID
 	have["member"] = all.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
 	type act struct{ log, action, route string }

@@ -296,46 +296,25 @@ func (o officer) erase(ctx context.Context, s *api.Session) error {
 	return o.ensure(ctx, o.first, inState(s.Id, api.SessionStateErased), erase)
 }
 
-// changeRetention ends a relationship, and takes periods through proposal, four-eyes approval
-// and withdrawal. They would take a day to come into force.
+// changeRetention ends a relationship, and sets other periods than the last cycle's. In a test tenant they apply at once.
 func (o officer) changeRetention(ctx context.Context, subject string) error {
 	err := o.retry(ctx, "the end of "+subject, o.first, func(ctx context.Context, c *client.Client) error {
 		_, err := c.SetRelationship(ctx, subject, api.RelationshipRequest{State: api.RelationshipStateEnded})
 		return err
 	})
-	periods := api.RetentionPeriods{Pictures: 1, Templates: 1, Results: 60}
-	for _, step := range []struct {
-		what   string
-		person []*client.Client
-		is     func(*api.RetentionProposal) bool
-		act    func(context.Context, *client.Client) (*api.Retention, error)
-	}{
-		{"proposed", o.first, func(p *api.RetentionProposal) bool { return p != nil },
-			func(ctx context.Context, c *client.Client) (*api.Retention, error) {
-				return c.SetRetention(ctx, periods)
-			}},
-		{"approved", o.second, func(p *api.RetentionProposal) bool { return p != nil && p.ApprovedBy != nil },
-			func(ctx context.Context, c *client.Client) (*api.Retention, error) {
-				return c.ApproveRetention(ctx, "", periods)
-			}},
-		{"withdrawn", o.first, func(p *api.RetentionProposal) bool { return p == nil },
-			func(ctx context.Context, c *client.Client) (*api.Retention, error) {
-				return c.WithdrawRetention(ctx, "")
-			}},
-	} {
-		if err != nil {
-			break
-		}
-		f := fact{"retention periods are " + step.what, func(ctx context.Context, c *client.Client) (bool, error) {
-			r, err := c.Retention(ctx)
-			return err == nil && step.is(r.Proposal), err
-		}}
-		err = o.ensure(ctx, step.person, f, func(ctx context.Context, c *client.Client) error {
-			_, err := step.act(ctx, c)
-			return err
-		})
+	if err != nil {
+		return err
 	}
-	return err
+
+	months := 12 + len(o.entries)%48
+	areSet := fact{fmt.Sprintf("pictures are kept for %d months", months), func(ctx context.Context, c *client.Client) (bool, error) {
+		r, err := c.Retention(ctx)
+		return err == nil && r.Periods != nil && r.Periods.Pictures == months, err
+	}}
+	return o.ensure(ctx, o.first, areSet, func(ctx context.Context, c *client.Client) error {
+		_, err := c.SetRetention(ctx, api.RetentionPeriods{Pictures: months, Templates: months, Results: 60})
+		return err
+	})
 }
 
 // checkCompliance reports the compliance team's actions in this round that a node does not show.

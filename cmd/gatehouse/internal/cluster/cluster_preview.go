@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"strings"
 	"time"
 
@@ -21,6 +22,10 @@ const maxChoices = 512 << 10
 // runPreview prints what finalising would change, and writes the choices to a file unless that exists, as it may have been edited.
 func runPreview(ctx context.Context, c *cli.Call, n *client.Client, file string) error {
 	preview, err := n.PreviewFinalising(ctx)
+	if refused, ok := errors.AsType[*client.Problem](err); ok && refused.Status == http.StatusMethodNotAllowed {
+		refused.Detail = "this node runs a release that has no preview"
+		refused.Next = "upgrade all nodes first"
+	}
 	if err != nil {
 		return err
 	}
