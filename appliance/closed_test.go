@@ -89,8 +89,10 @@ func startPopulatedNode(t *testing.T, options ...appliancetest.Option) *populate
 	h.private = []string{"customer 4711", result.Text(t, "document.mrz.fields.surname"), result.Text(t, "document.mrz.fields.number"),
 		string(p.Selfie[:64]), `"events"`, `"leaf"`, `"candidates"`, `"similarity"`}
 	require.NotContains(t, h.private, "", "%s", result.Body)
-	other := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s",
+	other := n.Home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", // whoever sends a session has no vote
 		appliancetest.VerificationFormOf(t, "under another name", p.Document, p.Selfie)).Want(t, 200)
+	again := appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)
+	h.ids["detached"] = h.superuser.Do(t, "POST", "/v1/verifications?wait=30s", again).Want(t, 200).Text(t, "id")
 	h.ids["case"], h.ids["held"] = other.Text(t, "case"), other.Text(t, "subject")
 	h.superuser.Do(t, "PUT", "/v1/holds/"+h.ids["held"], appliancetest.JSON(`{"reason":"x"}`)).Want(t, 200)
 	h.ids["tenant"] = n.Home.ID
@@ -137,6 +139,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "approveBackupChange", "rejectBackupChange", "resendAudit", "setClientLimits", "setUserBranch": // need a proposal, a sink or an operator
 			continue
+		case "approveProposal", "rejectProposal": // need a proposal; they send the command of another route
+			continue
 		case "continueAfterRollback": // it needs a rollback: TestRolledBackNodeStopsUntilItContinues
 			continue
 		case "removeStandby": // needs a standby: TestStandbyErases
@@ -154,7 +158,7 @@ func auditedRoutes() (all []access.Route) {
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",
-			"undoRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
+			"undoRetention", "withdrawRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
 			continue // each depends on an earlier action; see TestEveryActIsInTheLog
 		}
 		if r.Audit != "" && !appliancetest.ChangesModels(r) {
@@ -184,6 +188,8 @@ func (h *populatedNode) example(t *testing.T, r access.Route, name string) (path
 		have = map[string]string{"session": h.ids["remote"]}
 	case "putEvidence", "putChip", "issueCaptureLink", "attendSession":
 		have = map[string]string{"session": h.ids["begun"], "slot": "document_front"}
+	case "detachSession":
+		have = map[string]string{"session": h.ids["detached"], "subject": h.ids["subject"]}
 	case "submitSession":
 		have = map[string]string{"session": h.ids["filled"]}
 	}

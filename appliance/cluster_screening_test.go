@@ -82,7 +82,8 @@ func (c *testCluster) testScreening(t *testing.T) {
 	if n := alerts(ask(2)); n <= usual {
 		t.Errorf("%d alerts where one of twenty strangers may be one, %d before", n, usual)
 	}
-	settle(2, "/v1/settings", "format: 1\nscreening: {without: [watch]}\n")
+	c.Nodes[2].At(home.NewKey(t, access.Compliance)).
+		Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nscreening: {without: [watch]}\n"})).Want(t, 200)
 	change := officers[0].Do(t, "GET", "/v1/settings", nil).Want(t, 200).Number(t, "waiting.change")
 	officers[0].Do(t, "POST", "/v1/settings/approval", appliancetest.JSON(map[string]any{"change": int64(change), "approve": true})).Want(t, 200)
 	all := ask(0)

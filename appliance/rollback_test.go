@@ -25,7 +25,7 @@ func TestRolledBackNodeStopsUntilItContinues(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
-	admin, revoked := n.Home.Admin, n.Home.NewKey(t, access.Monitor)
+	admin, revoked := n.Home.Admin, n.Home.NewKey(t, access.PlatformAdmin)
 	op := n.Home.Key(t, access.Operator)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
 	n.Restart(t, func() { copyPath(t, n.Data, snapshot) })

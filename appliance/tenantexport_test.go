@@ -94,7 +94,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 		a := m.staff.Do(t, "DELETE", path, nil)
 		assert.Less(t, a.Status, 300, "%s: Status: %s", path, a.Body)
 	}
-	m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil).Want(t, 200)
+	m.sender.Approve(t, m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil))
 	if list := l.requireAudited(t, anna, "listTenantErasures", at+"/erasures", nil, failAtEvent, loseResponse); !bytes.Contains(list.Body,
 		[]byte(m.ids["subject"])) {
 		t.Errorf("the erasures are %s", list.Body)

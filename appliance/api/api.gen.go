@@ -3307,6 +3307,9 @@ type KycReport struct {
 	Sessions []ReportPart `json:"sessions"`
 	Tenant   string       `json:"tenant"`
 	Test     *bool        `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial *bool `json:"trial,omitempty"`
 }
 
 // ListChange defines model for ListChange.
@@ -4942,6 +4945,9 @@ type SecurityReport struct {
 	Settings ReportPart `json:"settings"`
 	Tenant   string     `json:"tenant"`
 	Test     *bool      `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial *bool `json:"trial,omitempty"`
 }
 
 // Session defines model for Session.

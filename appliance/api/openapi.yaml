@@ -9687,6 +9687,7 @@ components:
         tenant: {type: string}
         organisation: {type: string}
         test: {type: boolean}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
         gatehouse_version: {type: string}
         session: {type: string, description: The session that was asked for; absent in the report of a customer}
         customer: {$ref: "#/components/schemas/ReportPart"}
@@ -9706,6 +9707,7 @@ components:
         tenant: {type: string}
         organisation: {type: string}
         test: {type: boolean}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
         gatehouse_version: {type: string}
         controls: {$ref: "#/components/schemas/ReportPart"}
         platform: {type: boolean, description: The tenant operates the cluster}

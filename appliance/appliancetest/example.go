@@ -194,6 +194,9 @@ func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	if r.Operation == "abandonTenantImport" {
 		c.CutImport(t, UnfinishedImport, emptyExport(t, UnfinishedImport, c.node.config.AcceptSpecimens))
 	}
+	if r.Operation == "setScreeningElsewhere" { // so that its example, which takes it back, is a change
+		c.Do(t, r.Method, r.Path, JSON(`{"enabled":true}`))
+	}
 	decision := map[string]string{"outcome": "rejected", "reason": "withdrawn"} // approving the entered identity would take two people
 	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"},
 		"escalateCase": {"claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {

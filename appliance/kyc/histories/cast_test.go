@@ -146,6 +146,9 @@ var staff = map[string][]access.Caller{
 	"officer-pair":  {banktest.Staff("officer", access.Compliance), banktest.Staff("second_officer", access.Compliance)},
 }
 
+// legacySettings lets a teller vouch for a customer with a capture link also before the upgrade is finalised.
+const legacySettings = "minimum_presence: {capture_link: attended}\n"
+
 // proofSettings enables every proof that needs pictures. Wallets have histories of their own.
 const proofSettings = `proofs:
   - {by: chip, type: passport}

@@ -81,6 +81,7 @@ func (w *world) followLink(s step) error {
 // openLink creates the session of v with a capture link, and returns the customer who has redeemed it.
 func (w *world) openLink(v *visit) capture.Caller {
 	request := session.Request{Kind: v.kind, Reference: v.reference, Consent: w.consent(), Attended: true}
+	w.bank.Cluster.AddVoucher(w.bank.Operator)
 	created, link, err := w.bank.Capture.Create(w.ctx, w.bank.Operator, request, 0, nil)
 	require.NoError(w.t, err, "creating a session with a link")
 	v.id = created.Id

@@ -265,7 +265,7 @@ func (w *world) allowImportedFaces(step) error {
 	if w.allowsImportedFaces {
 		return errImpossible
 	}
-	w.bank.AgreeSettings("reauthentication: {imported_faces: true}\n")
+	w.bank.AgreeSettings(legacySettings + "reauthentication: {imported_faces: true}\n")
 	w.allowsImportedFaces = true
 	return nil
 }

@@ -43,6 +43,7 @@ func (w *world) create(s step, hasRetakes bool) (*visit, error) {
 
 	request := session.Request{Kind: v.kind, Reference: v.reference, Consent: w.consent()}
 	w.bank.Cluster.NoRetakes = !hasRetakes
+	w.bank.Cluster.AddVoucher(w.bank.Operator) // the cluster may have been finalised since the last session
 	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, request, nil)
 	w.bank.Cluster.NoRetakes = false
 	if err != nil {

@@ -106,7 +106,7 @@ func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	b.Cluster.Store.Log = slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelError}))
 	b.Restart()
 	require.NoError(s, errorOf(b.Connectors.AddSecret(s.Context(), b.Officer, "civil", nil)), "adding the registry's secret")
-	b.AgreeSettings(proofSettings)
+	b.AgreeSettings(legacySettings + proofSettings)
 	if rules != "default" {
 		b.SetRules(1, ruleSets[rules])
 	}
