@@ -55,8 +55,15 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		err = n.proposeAsNode(ctx, command.Type_RENEW_CODE, &command.RenewCode{SetupCode: hash[:]},
 			&command.Event{Action: string(audit.KeyCreate), ObjectType: "setup_code", Result: string(audit.OK)})
 	} else {
-		found := &command.Found{Cluster: n.cluster, Node: n.proposer.Node, SetupCode: hash[:], Version: command.Version,
-			Pack: n.models.Founding(), Demo: n.Demo, Trial: n.AcceptSpecimens}
+		found := &command.Found{
+			Cluster:   n.cluster,
+			Node:      n.proposer.Node,
+			SetupCode: hash[:],
+			Version:   command.Version,
+			Pack:      n.models.Founding(),
+			Demo:      n.Demo,
+			Trial:     n.AcceptSpecimens,
+		}
 		if found.ApiAuthority, err = membership.NewAPIAuthority(n.seal, n.cluster); err != nil && !errors.Is(err, keys.ErrSealed) {
 			return err
 		}

@@ -17,7 +17,9 @@ func TestSessionWaitsUntilTwoWaiveTheLists(t *testing.T) {
 	t.Parallel()
 	key := keyElsewhere(t)
 	n := appliancetest.Start(t, appliancetest.Conditions(), appliancetest.Config(func(c *appliance.Config) { c.SealFile = key }))
-	root, teller, officer := n.Home.Admin, n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	root := n.Home.Admin
+	teller := n.Home.Key(t, access.Operator)
+	officer := n.Home.Key(t, access.Compliance)
 	enableBackup(t, n, t.TempDir(), t.TempDir())
 	root.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 	second := n.Home.NewKey(t, access.PlatformAdmin, access.TenantAdmin)

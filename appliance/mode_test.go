@@ -67,7 +67,8 @@ func checkGoLive(t *testing.T, c *appliancetest.Client) (list api.GoLive) {
 func activateOwnList(t *testing.T, officer *appliancetest.Client, name, category string) {
 	t.Helper()
 	file := "id,type,name,category\np-1,organisation,Utopia Trading," + category + "\n"
-	form := appliancetest.Form(t, appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte(file)}, appliancetest.Part{Name: "list", Bytes: []byte(name)})
+	form := appliancetest.Form(t, appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte(file)},
+		appliancetest.Part{Name: "list", Bytes: []byte(name)})
 	version := officer.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")
 	officer.Do(t, "POST", "/v1/lists/"+name+"/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 }
@@ -76,7 +77,9 @@ func TestLiveTenantTakesNobodyUntilTheConditionsAreMet(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Conditions())
-	root, teller, officer := n.Home.Admin, n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	root := n.Home.Admin
+	teller := n.Home.Key(t, access.Operator)
+	officer := n.Home.Key(t, access.Compliance)
 	create := func(c *appliancetest.Client) *appliancetest.Response {
 		return c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("")))
 	}

@@ -475,19 +475,43 @@ func (n *Node) openAPI() error {
 		n.faces.Load()
 	}
 
-	n.goLive = &health.GoLive{Sources: sources, Proposer: n.proposer, Policies: n.policies, Data: n.Data, FirstKeyFile: n.firstKey,
-		Waived: n.Waivers.Conditions, Now: n.Now}
-	imports, err := tenantmove.OpenImporter(tenantmove.ImporterConfig{Backend: n.backend, Dir: filepath.Join(n.Data, "import"),
-		Distributor: n.distributor, Blobs: n.replica, Tick: n.anchorLogs, Builtins: n.models.Builtins, TemplateSpace: n.templateSpace,
-		Admit: n.goLive.AdmitImport})
+	n.goLive = &health.GoLive{
+		Sources:      sources,
+		Proposer:     n.proposer,
+		Policies:     n.policies,
+		Data:         n.Data,
+		FirstKeyFile: n.firstKey,
+		Waived:       n.Waivers.Conditions,
+		Now:          n.Now,
+	}
+	imports, err := tenantmove.OpenImporter(tenantmove.ImporterConfig{
+		Backend:       n.backend,
+		Dir:           filepath.Join(n.Data, "import"),
+		Distributor:   n.distributor,
+		Blobs:         n.replica,
+		Tick:          n.anchorLogs,
+		Builtins:      n.models.Builtins,
+		TemplateSpace: n.templateSpace,
+		Admit:         n.goLive.AdmitImport,
+	})
 	if err != nil {
 		return err
 	}
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
 	finaliser := &finalise.Service{Backend: n.backend, Members: n.members, GoLive: n.goLive, AuditLog: n.auditLog, Policies: n.policies}
-	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: finaliser.Finalise, MayNeedShares: n.members.MayNeedShares,
-		Data: n.Data, Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
+	n.admin = admin.New(admin.Config{
+		Backend:       n.backend,
+		HSM:           n.hsm,
+		Name:          n.Name,
+		Finalise:      finaliser.Finalise,
+		MayNeedShares: n.members.MayNeedShares,
+		Data:          n.Data,
+		Distributor:   n.distributor,
+		Opened:        n.onUnsealed,
+		Closing:       n.jobs.Pause,
+		Closed:        n.onSealed,
+	})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
 		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
 		Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})
@@ -504,11 +528,36 @@ func (n *Node) openAPI() error {
 	n.kyc.Approvals.Settlers = n.settlers()
 	n.kyc.Approvals.UserName = n.staff.NameInRow
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
-		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.acceptsSpecimens(), AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
-		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
-		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: n.admin, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
-		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive, Finaliser: finaliser, Manual: n.Manual,
-		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
+		Version:          n.Version,
+		Services:         n.kyc,
+		AcceptSpecimens:  n.acceptsSpecimens(),
+		AuditLog:         n.auditLog,
+		Webhooks:         n.webhooks,
+		Staff:            n.staff,
+		Backup:           n.archive,
+		Members:          n.members,
+		Keys:             n.keyRotator,
+		Engine:           n.engine,
+		Sources:          sources,
+		Metrics:          n.metrics,
+		Log:              n.Log,
+		Now:              n.Now,
+		TenantKeys:       n.tenantKeys,
+		Tier:             n.tier,
+		Admin:            n.admin,
+		HSM:              n.hsmSlots,
+		Tokens:           tokens,
+		Reporting:        reports,
+		CaptureEndpoint:  n.captureEndpoint,
+		Imports:          imports,
+		TenantExports:    exports,
+		GoLive:           n.goLive,
+		Finaliser:        finaliser,
+		Manual:           n.Manual,
+		Proposer:         n.proposer,
+		Stopping:         n.stopping,
+		Fatal:            n.fail,
+		MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {
 		return err

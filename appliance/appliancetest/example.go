@@ -273,15 +273,30 @@ func (c *Client) PrepareList(t testing.TB, r access.Route) (version string) {
 // UnknownIDs returns IDs that refer to no object.
 func UnknownIDs() map[string]string {
 	now := time.Now()
-	return map[string]string{"session": id.New(id.Session, now, rand.Reader), "client": id.New(id.Client, now, rand.Reader),
-		"approval": id.New(id.Proposal, now, rand.Reader),
-		"user":     id.New(id.User, now, rand.Reader),
-		"subject":  id.New(id.Subject, now, rand.Reader), "entry": id.New(id.Block, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
-		"case": id.New(id.Case, now, rand.Reader), "slot": "document_front", "seq": "0", "seal": "nothing",
-		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry", "export": id.New(id.Request, now, rand.Reader),
-		"standby": id.New(id.Node, now, rand.Reader), "proposal": id.New(id.Request, now, rand.Reader),
-		"member": id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none",
-		"list": "nothing", "attachment": "nothing", "version": id.New(id.List, now, rand.Reader)}
+	return map[string]string{
+		"session":    id.New(id.Session, now, rand.Reader),
+		"client":     id.New(id.Client, now, rand.Reader),
+		"approval":   id.New(id.Proposal, now, rand.Reader),
+		"user":       id.New(id.User, now, rand.Reader),
+		"subject":    id.New(id.Subject, now, rand.Reader),
+		"entry":      id.New(id.Block, now, rand.Reader),
+		"webhook":    id.New(id.Webhook, now, rand.Reader),
+		"case":       id.New(id.Case, now, rand.Reader),
+		"slot":       "document_front",
+		"seq":        "0",
+		"seal":       "nothing",
+		"held":       id.New(id.Subject, now, rand.Reader),
+		"connector":  "registry",
+		"export":     id.New(id.Request, now, rand.Reader),
+		"standby":    id.New(id.Node, now, rand.Reader),
+		"proposal":   id.New(id.Request, now, rand.Reader),
+		"member":     id.New(id.Node, now, rand.Reader),
+		"witness":    "nobody",
+		"checkpoint": "none",
+		"list":       "nothing",
+		"attachment": "nothing",
+		"version":    id.New(id.List, now, rand.Reader),
+	}
 }
 
 // Witness returns a log witness, whose key a policy may pin.

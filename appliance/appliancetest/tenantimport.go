@@ -35,9 +35,18 @@ func emptyExport(t testing.TB, tenant string, isTrial bool) *Body {
 	require.NoError(t, err)
 	var out bytes.Buffer
 	signer, err1 := note.NewSigner(secret)
-	w, err2 := tenantfile.NewWriter(&out, tenantfile.Manifest{ID: "req_1", Cluster: "clu_other", Tenant: tenant, Name: tenant, Origin: origin,
-		Created: time.Now(), CommandVersion: command.Version, Keys: []string{public}, Trial: isTrial,
-		Tables: []tenantfile.Table{{Name: "tenants", Rows: 1}, {Name: "clients", Rows: 1}}},
+	w, err2 := tenantfile.NewWriter(&out, tenantfile.Manifest{
+		ID:             "req_1",
+		Cluster:        "clu_other",
+		Tenant:         tenant,
+		Name:           tenant,
+		Origin:         origin,
+		Created:        time.Now(),
+		CommandVersion: command.Version,
+		Keys:           []string{public},
+		Trial:          isTrial,
+		Tables:         []tenantfile.Table{{Name: "tenants", Rows: 1}, {Name: "clients", Rows: 1}},
+	},
 		&keys.TenantSecrets{Keys: []keys.TenantSecret{{Version: 1, Key: []byte(rand.Text() + "123456")}}})
 	client := &command.Client{Id: id.New(id.Client, time.Now(), rand.Reader), Tenant: tenant, Name: "administrator"}
 	own, err3 := proto.Marshal(&command.Tenant{Id: tenant, Name: tenant, CreatedNs: time.Now().UnixNano()})

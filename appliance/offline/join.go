@@ -97,9 +97,18 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 		return nil, err
 	}
 	node := id.New(id.Node, time.Now(), rand.Reader)
-	w, err := requestAdmission(ctx, token, sealer, membership.JoinRequest{Node: node, Name: j.Name, Address: j.Peer, Request: request,
-		Receiver: receiver.Public(), Release: j.Version, Commands: command.Version, Needs: minVersion(sealer.Method()), Clock: time.Now().UTC(),
-		KeyBesideData: j.SealFile != "" && datadir.IsOnSameDisk(j.Data, filepath.Dir(j.SealFile))})
+	w, err := requestAdmission(ctx, token, sealer, membership.JoinRequest{
+		Node:          node,
+		Name:          j.Name,
+		Address:       j.Peer,
+		Request:       request,
+		Receiver:      receiver.Public(),
+		Release:       j.Version,
+		Commands:      command.Version,
+		Needs:         minVersion(sealer.Method()),
+		Clock:         time.Now().UTC(),
+		KeyBesideData: j.SealFile != "" && datadir.IsOnSameDisk(j.Data, filepath.Dir(j.SealFile)),
+	})
 	if err != nil {
 		return nil, err
 	}

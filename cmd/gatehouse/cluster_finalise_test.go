@@ -40,8 +40,15 @@ func TestFinalisePreviewWritesTheChoicesThatFinalisingSends(t *testing.T) {
 	t.Parallel()
 	unscreened := api.GoLiveItem{Name: "screening", Title: "Customers are screened", Problem: new("no list"), Fix: new("import one")}
 	preview := api.FinalisePreview{Tenants: []api.TenantPreview{
-		{Tenant: "ten_1", Organisation: "First: Bank #1", Serves: true, Conditions: []api.GoLiveItem{unscreened}, Approved: 9, ToReview: 2,
-			Keys: []api.KeyPreview{{Client: "cli_branch", Name: "branch", Claimed: 4}, {Client: "cli_all", Name: "all", Claimed: 3, Remote: 2}}},
+		{
+			Tenant:       "ten_1",
+			Organisation: "First: Bank #1",
+			Serves:       true,
+			Conditions:   []api.GoLiveItem{unscreened},
+			Approved:     9,
+			ToReview:     2,
+			Keys:         []api.KeyPreview{{Client: "cli_branch", Name: "branch", Claimed: 4}, {Client: "cli_all", Name: "all", Claimed: 3, Remote: 2}},
+		},
 		{Tenant: "ten_2", Organisation: "Empty", Conditions: []api.GoLiveItem{unscreened}},
 	}}
 	n := newFakeNode(t, map[string]reply{

@@ -102,7 +102,9 @@ func (c *testCluster) createClients() {
 		require.NoError(c, err)
 		return n
 	}
-	c.anyNode, c.branch, c.admin = c.failoverClient("branch"), map[*testNode]*client.Client{}, map[*testNode]*client.Client{}
+	c.anyNode = c.failoverClient("branch")
+	c.branch = map[*testNode]*client.Client{}
+	c.admin = map[*testNode]*client.Client{}
 	for _, s := range c.nodes {
 		c.branch[s], c.admin[s] = call("branch", s.Address), call("admin", s.Address)
 	}

@@ -68,9 +68,20 @@ func New(c Config) *Service { return &Service{Config: c} }
 
 // DescribeClient returns a client as the API and the console show it.
 func DescribeClient(c *command.Client) api.Client {
-	out := api.Client{Id: c.Id, Name: c.Name, Roles: opt.Strings[api.Role](c.Roles), Credential: api.ClientCredentialKey, TokenSubject: opt.Of(c.TokenSubject),
-		Branch: opt.Of(c.Branch), OwnBranch: opt.Of(c.OwnBranch), MinimumApiVersion: opt.Of(int(c.MinApiVersion)), MayVouch: opt.Of(c.MayVouch),
-		CreatedAt: time.Unix(0, c.CreatedNs).UTC(), RotatedAt: opt.Time(c.RotatedNs), RevokedAt: opt.Time(c.RevokedNs)}
+	out := api.Client{
+		Id:                c.Id,
+		Name:              c.Name,
+		Roles:             opt.Strings[api.Role](c.Roles),
+		Credential:        api.ClientCredentialKey,
+		TokenSubject:      opt.Of(c.TokenSubject),
+		Branch:            opt.Of(c.Branch),
+		OwnBranch:         opt.Of(c.OwnBranch),
+		MinimumApiVersion: opt.Of(int(c.MinApiVersion)),
+		MayVouch:          opt.Of(c.MayVouch),
+		CreatedAt:         time.Unix(0, c.CreatedNs).UTC(),
+		RotatedAt:         opt.Time(c.RotatedNs),
+		RevokedAt:         opt.Time(c.RevokedNs),
+	}
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
 	}

@@ -104,8 +104,11 @@ func (s Sender) newClient() (*http.Client, error) {
 	}
 	return &http.Client{
 		Transport: &http.Transport{ // no Proxy: it would hide the destination from the check
-			DialContext: s.Allow.Restrict(s.Dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeaders,
+			DialContext:            s.Allow.Restrict(s.Dialer),
+			TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+			DisableKeepAlives:      true,
+			DisableCompression:     true,
+			MaxResponseHeaderBytes: maxHeaders,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil

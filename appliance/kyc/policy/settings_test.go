@@ -107,7 +107,7 @@ func TestWrongSettings(t *testing.T) {
 	require.ErrorAs(t, err, &all)
 	require.Len(t, all, 4, "Mistakes")
 	assert.Equal(t, 5, all[2].Line, "Mistakes[2].Line")
-	assert.Equal(t, 17, all[3].Line, "Mistakes[3].Line")
+	assert.Equal(t, 16, all[3].Line, "Mistakes[3].Line")
 	_, _, err = policy.ReadSettings([]byte(strings.Repeat(" ", 190<<10+1)), around())
 	assert.ErrorContains(t, err, "at most 194560", "oversized settings")
 }

@@ -134,8 +134,13 @@ func TestRestoredEntryRevokesApproval(t *testing.T) {
 	must(t, err)
 	for _, by := range []access.Caller{c, officer(bank, "b")} {
 		propose(by, command.Type_CLAIM_CASE, &command.ClaimCase{Session: "ses_a", Desks: []string{state.QueueCompliance}})
-		propose(by, command.Type_DECIDE_CASE, &command.DecideCase{Session: "ses_a", Outcome: state.Approved, Reason: "not_listed",
-			Screened: &command.Screened{Versions: []string{l.Active.Id}}, Delisted: delisted})
+		propose(by, command.Type_DECIDE_CASE, &command.DecideCase{
+			Session:  "ses_a",
+			Outcome:  state.Approved,
+			Reason:   "not_listed",
+			Screened: &command.Screened{Versions: []string{l.Active.Id}},
+			Delisted: delisted,
+		})
 	}
 	require.Equal(t, "approved approved approved ", w.states("a", "b", "c"), "states")
 	_, err = w.lists.Undo(t.Context(), c, "own", l.Active.Id, nil)

@@ -101,9 +101,24 @@ type Pipeline struct {
 
 // NewPipeline returns a pipeline.
 func NewPipeline(c Config) *Pipeline {
-	return &Pipeline{store: c.Store, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries, screening: c.Screening,
-		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.OrDefault(), fatal: c.Fatal,
-		trust: c.Trust, standing: c.Standing, memos: NewMemos(c.Store, c.MemoBytes)}
+	return &Pipeline{
+		store:      c.Store,
+		models:     c.Models,
+		verifier:   c.Verifier,
+		policies:   c.Policies,
+		galleries:  c.Galleries,
+		screening:  c.Screening,
+		connectors: c.Connectors,
+		jobs:       c.Jobs,
+		rollout:    c.Rollout,
+		nodes:      c.Nodes,
+		metrics:    c.Metrics,
+		attempts:   c.Attempts.OrDefault(),
+		fatal:      c.Fatal,
+		trust:      c.Trust,
+		standing:   c.Standing,
+		memos:      NewMemos(c.Store, c.MemoBytes),
+	}
 }
 
 // Memos returns where the checks on arrival leave their measurements for the pipeline.

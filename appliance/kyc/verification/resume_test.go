@@ -94,7 +94,9 @@ func TestNewCustomerWaitsForAList(t *testing.T) {
 	assert.Empty(t, s.Case, "case")
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication")
 
-	require.NoError(t, b.Erase(s), "erasing")
+	require.Error(t, b.Erase(s), "proposing the erasure")
+	_, _, err = b.Subjects.Erase(t.Context(), b.SecondOfficer, s.Subject, "subject_request")
+	require.NoError(t, err, "approving it")
 	assertConsistent(t, b)
 }
 

@@ -148,8 +148,16 @@ func (s *Service) produce(ctx context.Context, name string, f Format, collect fu
 }
 
 func (s *Service) newHead(c access.Caller, format string) (Head, error) {
-	h := Head{Format: format, CreatedAt: s.Store.Now().UTC(), CreatedBy: s.actor(c, c.Client), Purpose: c.Purpose, Tenant: c.Tenant,
-		Test: c.IsTest(), Trial: c.Trial, Version: s.Version}
+	h := Head{
+		Format:    format,
+		CreatedAt: s.Store.Now().UTC(),
+		CreatedBy: s.actor(c, c.Client),
+		Purpose:   c.Purpose,
+		Tenant:    c.Tenant,
+		Test:      c.IsTest(),
+		Trial:     c.Trial,
+		Version:   s.Version,
+	}
 	err := s.Store.State.View(func(v *state.View) error {
 		t, err := v.Tenant(c.Tenant)
 		h.Organisation = t.GetName()

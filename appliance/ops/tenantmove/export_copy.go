@@ -97,9 +97,22 @@ func (e *Exporter) describeSource(v *state.View, c *tenantCopy, t *command.Tenan
 		return err
 	}
 	c.point = &command.ExportPoint{Index: v.Index(), TimeNs: v.Time(), Epoch: v.Epoch(), LogSize: uint64(head.Size)}
-	c.manifest = tenantfile.Manifest{ID: c.request.Id, Created: e.Now().UTC().Truncate(time.Second), Release: e.Version, Cluster: found.Cluster,
-		Tenant: t.Id, Name: t.Name, Index: v.Index(), TimeNs: v.Time(), CommandVersion: v.Version(), Trial: v.IsTrial(),
-		Pack: models.Active.GetName(), TemplateSpace: models.Active.GetModel(), MigrationStage: models.Stage, Origin: head.Origin}
+	c.manifest = tenantfile.Manifest{
+		ID:             c.request.Id,
+		Created:        e.Now().UTC().Truncate(time.Second),
+		Release:        e.Version,
+		Cluster:        found.Cluster,
+		Tenant:         t.Id,
+		Name:           t.Name,
+		Index:          v.Index(),
+		TimeNs:         v.Time(),
+		CommandVersion: v.Version(),
+		Trial:          v.IsTrial(),
+		Pack:           models.Active.GetName(),
+		TemplateSpace:  models.Active.GetModel(),
+		MigrationStage: models.Stage,
+		Origin:         head.Origin,
+	}
 	c.logs, err = transfer.ExportedLogs(v, t.Id)
 	return err
 }

@@ -152,7 +152,8 @@ func checkTarget(v *state.View, m *tenantfile.Manifest) error {
 		return problem.New(problem.NotAnExport, "the tenant comes from a trial, and this cluster is live").WithAdvice("import the export into another trial")
 	}
 	if !m.Trial && v.IsTrial() {
-		return problem.New(problem.NotAnExport, "the tenant may hold real people, and this cluster is a trial").WithAdvice("import the export into a live cluster")
+		return problem.New(problem.NotAnExport, "the tenant may hold real people, and this cluster is a trial").
+			WithAdvice("import the export into a live cluster")
 	}
 	switch t, err := v.TenantRecord(m.Tenant); {
 	case errors.Is(err, state.ErrNotFound):

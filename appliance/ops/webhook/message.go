@@ -82,6 +82,18 @@ func encodeMessage(of *command.Tenant, trial bool, n *command.Notice, p personal
 		kind = cmp.Or(kind, state.KindIdentity)
 	}
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
-		messageData{Session: n.Session, State: n.State, Kind: kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case,
-			Test: of.Test != "" || trial, Trial: trial, Assurance: assuranceOf(n), Detached: n.Detached, Subject: n.Subject, personalData: p}})
+		messageData{
+			Session:      n.Session,
+			State:        n.State,
+			Kind:         kind,
+			Cancelled:    n.Cancelled,
+			Outcome:      n.Outcome,
+			Case:         n.Case,
+			Test:         of.Test != "" || trial,
+			Trial:        trial,
+			Assurance:    assuranceOf(n),
+			Detached:     n.Detached,
+			Subject:      n.Subject,
+			personalData: p,
+		}})
 }

@@ -30,9 +30,18 @@ func (v *requestContext) staffPage() (*ui.Staff, error) {
 		if u.DeletedNs != 0 {
 			continue
 		}
-		p.People = append(p.People, ui.Person{ID: u.Id, Login: u.Login, Name: u.Name, State: u.State, Roles: v.roleOptions(u.Roles),
-			Branch: u.Branch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled, DeletionProposed: u.Deletion != nil,
-			MayApproveDeletion: u.Deletion != nil && u.Deletion.By.GetId() != v.who.Client})
+		p.People = append(p.People, ui.Person{
+			ID:                 u.Id,
+			Login:              u.Login,
+			Name:               u.Name,
+			State:              u.State,
+			Roles:              v.roleOptions(u.Roles),
+			Branch:             u.Branch,
+			Logins:             u.Logins,
+			Disabled:           u.State == staff.IsDisabled,
+			DeletionProposed:   u.Deletion != nil,
+			MayApproveDeletion: u.Deletion != nil && u.Deletion.By.GetId() != v.who.Client,
+		})
 	}
 	if len(all) == usersPerPage {
 		p.Next = "/console/staff?after=" + all[usersPerPage-1].Id

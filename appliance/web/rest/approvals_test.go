@@ -47,7 +47,9 @@ func TestANewKeyWorksOnlyAfterItsApproval(t *testing.T) {
 func TestOneCallSettlesEveryKind(t *testing.T) {
 	t.Parallel()
 	_, home := newTenant(t)
-	one, other, operator := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance), home.Key(t, access.Operator)
+	one := home.NewKey(t, access.Compliance)
+	other := home.NewKey(t, access.Compliance)
+	operator := home.Key(t, access.Operator)
 	one.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 	one.Do(t, "POST", "/v1/lists/watch/activate", importList(t, one, "w-1,organisation,Utopia Trading", "w-2,organisation,Utopia Air").versionBody())
 	session := operator.Create(t)

@@ -178,10 +178,26 @@ func (s *Server) retakeCase(r *request, id string, in api.CaseRetake) (*api.Case
 
 // caseResponse converts a case to its API form for the given caller.
 func caseResponse(c *review.Case, by access.Caller) api.Case {
-	out := api.Case{Id: c.ID, Session: c.Session, Subject: c.Subject, State: api.CaseState(c.State), Desk: api.CaseDesk(c.Desk),
-		Priority: int(c.Triage.Priority), People: 1, Voted: opt.Of(c.Voted), Reasons: []string{}, OpenedAt: timeFromNs(c.OpenedNs),
-		DueAt: timeFromNs(c.DueNs), Overdue: c.Late, Monitored: opt.Of(c.Monitoring),
-		Steps: []api.CaseStep{}, ClaimedUntil: opt.Time(c.LeaseNs), ClaimedBy: opt.Of(c.Holder.GetId()), Test: opt.Of(by.IsTest()), Trial: opt.Of(by.Trial)}
+	out := api.Case{
+		Id:           c.ID,
+		Session:      c.Session,
+		Subject:      c.Subject,
+		State:        api.CaseState(c.State),
+		Desk:         api.CaseDesk(c.Desk),
+		Priority:     int(c.Triage.Priority),
+		People:       1,
+		Voted:        opt.Of(c.Voted),
+		Reasons:      []string{},
+		OpenedAt:     timeFromNs(c.OpenedNs),
+		DueAt:        timeFromNs(c.DueNs),
+		Overdue:      c.Late,
+		Monitored:    opt.Of(c.Monitoring),
+		Steps:        []api.CaseStep{},
+		ClaimedUntil: opt.Time(c.LeaseNs),
+		ClaimedBy:    opt.Of(c.Holder.GetId()),
+		Test:         opt.Of(by.IsTest()),
+		Trial:        opt.Of(by.Trial),
+	}
 	out.AssignedTo, out.NotJoined = opt.Of(c.Assignee), opt.Of(c.NotJoined)
 	var notes []api.CaseComment
 	for _, one := range c.Remarks {

@@ -67,7 +67,9 @@ func TestGallery(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
-	op, officer, admin := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Admin
+	op := home.Key(t, access.Operator)
+	officer := home.Key(t, access.Compliance)
+	admin := home.Admin
 	p := appliancetest.Evidence(t)
 	monitor := home.Key(t, access.Monitor)
 	empty := getGallery(t, monitor)

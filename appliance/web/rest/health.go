@@ -90,9 +90,20 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	}
 	node, pool := s.Sources.Node.Status(), s.Sources.Jobs.Stats()
 	index, hash := s.Sources.State.Applied()
-	out := api.Status{Version: s.Version, Role: node.Role, Node: s.Proposer.Node, Sealed: s.Sources.Keys.Sealed(),
-		AppliedIndex: int64(index), StateHash: hex.EncodeToString(hash[:]), Audit: []api.LogHead{}, Test: opt.Of(api.TenantTest(r.who.Test)),
-		Trial: opt.Of(r.who.Trial), AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings(), Problems: &d.Problems}
+	out := api.Status{
+		Version:         s.Version,
+		Role:            node.Role,
+		Node:            s.Proposer.Node,
+		Sealed:          s.Sources.Keys.Sealed(),
+		AppliedIndex:    int64(index),
+		StateHash:       hex.EncodeToString(hash[:]),
+		Audit:           []api.LogHead{},
+		Test:            opt.Of(api.TenantTest(r.who.Test)),
+		Trial:           opt.Of(r.who.Trial),
+		AcceptSpecimens: opt.Of(s.AcceptSpecimens),
+		Warnings:        s.productionWarnings(),
+		Problems:        &d.Problems,
+	}
 	err = s.Sources.State.View(func(v *state.View) error {
 		f, err := v.BootstrapRecord()
 		if err != nil {

@@ -32,11 +32,20 @@ func (s *Server) responseOptionsFor(r *request) responseOptions {
 // sessionResponse converts a session to its API form.
 func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	out := api.Session{
-		Id: x.Id, Subject: x.Subject, Kind: x.Kind, State: api.SessionState(x.State), Priority: api.SessionPriorityInteractive,
-		CreatedAt: timeFromNs(x.CreatedNs), ExpiresAt: timeFromNs(x.ExpiresNs), SubmittedAt: opt.Time(x.SubmittedNs),
-		FinishedAt: opt.Time(x.FinishedNs),
-		Evidence:   convertAll(state.Pictures(x.Evidence), evidenceResponse),
-		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test), Trial: opt.Of(said.trial),
+		Id:          x.Id,
+		Subject:     x.Subject,
+		Kind:        x.Kind,
+		State:       api.SessionState(x.State),
+		Priority:    api.SessionPriorityInteractive,
+		CreatedAt:   timeFromNs(x.CreatedNs),
+		ExpiresAt:   timeFromNs(x.ExpiresNs),
+		SubmittedAt: opt.Time(x.SubmittedNs),
+		FinishedAt:  opt.Time(x.FinishedNs),
+		Evidence:    convertAll(state.Pictures(x.Evidence), evidenceResponse),
+		Attempt:     opt.Of(int(x.Attempt)),
+		Failure:     opt.Of(x.Failure),
+		Test:        opt.Of(said.test),
+		Trial:       opt.Of(said.trial),
 	}
 	out.Attended, out.CheckReference, out.DetachedAt = opt.Of(x.Attended), opt.Of(x.CheckReference), opt.Time(x.DetachedNs)
 	out.AlertsOf = opt.Of(x.AlertsOf)

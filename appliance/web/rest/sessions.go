@@ -419,8 +419,16 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Identity: kept.Identity, Review: reviewResponse(x.Votes),
-		Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: opt.Of(r.who.IsTest())}
+	out := api.Result{
+		Session:   id,
+		Document:  kept.Document,
+		Face:      kept.Face,
+		Identity:  kept.Identity,
+		Review:    reviewResponse(x.Votes),
+		Challenge: kept.Challenge,
+		Screening: screeningResponse(kept.Screening, false),
+		Test:      opt.Of(r.who.IsTest()),
+	}
 	out.Kind = &x.Kind
 	if state.IsReauthentication(x.Session) {
 		out.Document = map[string]any{}

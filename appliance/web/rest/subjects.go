@@ -16,8 +16,15 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: opt.Time(u.ErasedNs),
-		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.IsTest())}
+	out := api.Subject{
+		Id:         u.Id,
+		CreatedAt:  timeFromNs(u.CreatedNs),
+		ErasedAt:   opt.Time(u.ErasedNs),
+		SubjectRef: opt.Of(u.Reference),
+		Sessions:   u.Sessions,
+		OnHold:     opt.Of(u.Held),
+		Test:       opt.Of(r.who.IsTest()),
+	}
 	out.Linked, out.Findings = opt.Slice(u.Linked), opt.Slice(u.Findings)
 	out.LastScreenedAt, out.ScreenedLists = opt.Of(u.LastScreened.At), opt.Slice(u.LastScreened.Lists)
 	if m := u.Monitoring; m != nil {

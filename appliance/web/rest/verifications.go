@@ -265,8 +265,15 @@ func (s *Server) compareFaces(r *request) (*api.Comparison, error) {
 		found.Comparison.Threshold = found.Threshold
 		found.Comparison = measurement.RoundComparison(found.Comparison)
 	}
-	return &api.Comparison{Similarity: found.Similarity, Fmr: found.FMR, Threshold: found.Threshold,
-		ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: opt.Of(r.who.IsTest())}, nil
+	return &api.Comparison{
+		Similarity:   found.Similarity,
+		Fmr:          found.FMR,
+		Threshold:    found.Threshold,
+		ThresholdFmr: &found.ThresholdFMR,
+		Match:        found.Similarity >= found.Threshold,
+		Model:        found.Model,
+		Test:         opt.Of(r.who.IsTest()),
+	}, nil
 }
 
 func (s *Server) readDocument(r *request) (*api.Document, error) {

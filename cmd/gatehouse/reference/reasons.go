@@ -99,7 +99,8 @@ func standingReasons() []ruleset.Description {
 		describe(standing.ReasonContested, "the reference has no face on file, and its applications in review show different people; two people choose"),
 		describe(standing.ReasonSelfieOnFile, "the selfie is the same file as another customer's"),
 		describe(standing.ReasonOpenAttack, "an undecided session under this reference has clearly shown a print or a screen"),
-		describe(state.ReasonAwaitsList, "the rules would approve a new customer, but a sanctions list is too old or missing; they decide anew once it is current"),
+		describe(state.ReasonAwaitsList,
+			"the rules would approve a new customer, but a sanctions list is too old or missing; they decide anew once it is current"),
 		describe(standing.ReasonSetAside, "the customer first sent a document that is suspicious or has another identity"),
 	}
 }

@@ -66,7 +66,10 @@ Example:
 		},
 		Idempotent: true, Run: o.runRotate,
 	}, {
-		Name: "client branch", Args: "CLIENT LABEL", Online: true, Summary: "set a client's branch",
+		Name:    "client branch",
+		Args:    "CLIENT LABEL",
+		Online:  true,
+		Summary: "set a client's branch",
 		Manual: `
 Reports count the client's sessions under the label, and an operator reaches only the
 sessions and figures of its branch. Several clients may share a label. Existing sessions
@@ -76,7 +79,9 @@ Example:
   gatehouse client branch cli_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town"`,
 		Run: cli.Online(runClientBranch, describeClient),
 	}, {
-		Name: "client limit", Args: "CLIENT [--may-vouch[=false]] [--branch LABEL]", Online: true,
+		Name:    "client limit",
+		Args:    "CLIENT [--may-vouch[=false]] [--branch LABEL]",
+		Online:  true,
 		Summary: "give or take a client's right to vouch, or set its branch",
 		Manual: `
 --may-vouch records that the client carries only pictures that were taken before staff.
@@ -91,7 +96,8 @@ Example:
 			defineMayVouch(fs, &o.limits.MayVouch)
 			defineRetiredLimits(fs, &o.limits.OwnBranch, &o.limits.MinimumApiVersion)
 		},
-		OwnArgs: true, Run: o.runLimit,
+		OwnArgs: true,
+		Run:     o.runLimit,
 	}, {
 		Name: "client revoke", Args: "CLIENT", Online: true, Summary: "revoke a client's credential immediately",
 		Manual: `

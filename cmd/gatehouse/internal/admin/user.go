@@ -48,7 +48,10 @@ Example:
   gatehouse user list --json`,
 		Run: cli.Online(runUserList, describeUsers),
 	}, {
-		Name: "user branch", Args: "USER LABEL", Online: true, Summary: "set a user's branch",
+		Name:    "user branch",
+		Args:    "USER LABEL",
+		Online:  true,
+		Summary: "set a user's branch",
 		Manual: `
 Reports count the user's future sessions under the label; an empty one ("") removes it.
 A teller sees only that branch's sessions and figures. The user is signed out everywhere.

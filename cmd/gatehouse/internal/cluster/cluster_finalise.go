@@ -16,7 +16,10 @@ import (
 func clusterFinaliseCommand() cli.Command {
 	var o finaliseOptions
 	return cli.Command{
-		Name: "cluster finalise", Aliases: []string{"finalize"}, Args: "[FILE]", Online: true,
+		Name:    "cluster finalise",
+		Aliases: []string{"finalize"},
+		Args:    "[FILE]",
+		Online:  true,
 		Summary: "enable the features of a new release once all nodes run it",
 		Manual: `
 After an upgrade, the nodes only use features of the earlier release, so that any node

@@ -127,7 +127,8 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		p, err := egress.ParseNetwork(s)
 		r.config.WebhookNetworks = append(r.config.WebhookNetworks, p)
 		return err
-	}}, "webhook-allow", "reach webhooks and connectors in this `NETWORK`, such as 10.1.0.0/16; may be repeated (default: none, or private networks in a trial)")
+	}}, "webhook-allow",
+		"reach webhooks and connectors in this `NETWORK`, such as 10.1.0.0/16; may be repeated (default: none, or private networks in a trial)")
 	fs.Var(&validatedFlag{check: func(s string) error {
 		r.config.WebhookAuthority = s
 		return egress.CheckAuthority(s)

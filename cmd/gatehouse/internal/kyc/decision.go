@@ -118,8 +118,14 @@ func describeDecision(w *cli.Text, s *api.Session) {
 	w.PrintOptional("  not screened: %s\n", d.NotScreened)
 	if a := d.Assurance; a != nil {
 		w.Printf("  assurance: %s\n",
-			cli.OneLine(measurement.Assurance{Document: a.Document, Proof: cli.ValueOr(a.Proof, ""), CloningExcluded: a.CloningExcluded, Presence: a.Presence,
-				VouchedBy: cli.ValueOr(a.VouchedBy, ""), Waived: cli.ValueOr(a.Waived, nil)}.String()))
+			cli.OneLine(measurement.Assurance{
+				Document:        a.Document,
+				Proof:           cli.ValueOr(a.Proof, ""),
+				CloningExcluded: a.CloningExcluded,
+				Presence:        a.Presence,
+				VouchedBy:       cli.ValueOr(a.VouchedBy, ""),
+				Waived:          cli.ValueOr(a.Waived, nil),
+			}.String()))
 	}
 	if d.Nearest != nil {
 		w.Printf("  nearest other outcome: %s\n", cli.OneLine(describeCounterfactual(d)))

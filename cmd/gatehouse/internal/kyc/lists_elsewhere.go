@@ -12,7 +12,9 @@ import (
 func elsewhereCommand() cli.Command {
 	var o elsewhereOptions
 	return cli.Command{
-		Name: "lists elsewhere", Online: true, Summary: "record that the bank screens in another system",
+		Name:    "lists elsewhere",
+		Online:  true,
+		Summary: "record that the bank screens in another system",
 		Manual: `
 A live tenant needs a current sanctions list, unless two people have recorded that another
 system screens every customer. The first person's command proposes that, and the second
@@ -23,7 +25,8 @@ One person can take it back. New customers then wait until a sanctions list is a
 Example:
   gatehouse lists elsewhere`,
 		Flags:      func(fs *flag.FlagSet) { fs.BoolVar(&o.undo, "undo", false, "require a sanctions list again") },
-		Idempotent: true, Run: cli.Online(o.run, describeElsewhere),
+		Idempotent: true,
+		Run:        cli.Online(o.run, describeElsewhere),
 	}
 }
 
