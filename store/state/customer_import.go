@@ -179,8 +179,11 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 		State:      ImportProposed,
 		Proposal:   &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()},
 	}
-	if (m.Pictures == 0 && m.Fraud == 0) || isFree(a, a.Tenant) {
+	switch {
+	case m.Pictures == 0 && m.Fraud == 0:
 		m.State = ImportApproved
+	case isFree(a, a.Tenant):
+		m.State, m.ApprovedBy = ImportApproved, a.Actor
 	}
 	describeImport(a.Events[0], m)
 	t.ImportingUntilNs = ImportClosesNs(m)

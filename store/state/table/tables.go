@@ -178,7 +178,7 @@ var specs = [Count]spec{
 	CustomerImports:   {"customer_imports", OwnedByPrefix, TakenFromNewest, perTenant(&command.CustomerImport{}, "customer-imports.jsonl")},
 	ErasedReferences:  {"erased_references", OwnedByPrefix, TakenFromNewest, omitted(anIndex)},
 	Persons:           {"persons", OwnedByPrefix, RolledBack, perSubject(&command.Person{}, "record.json", "subject")},
-	Proposals:         {"proposals", OwnedByPrefix, Merged, exportAs(exportNothing)}, // dropProposals
+	Proposals:         {"proposals", OwnedByPrefix, Merged, omitted(aQueue)}, // dropProposals
 }
 
 // Name returns the name of the table's bucket.
