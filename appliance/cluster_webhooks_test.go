@@ -43,9 +43,10 @@ func (c *testCluster) testWebhooks(t *testing.T) {
 		}
 		return n
 	}
-	home := c.Nodes[0].Home
-	all := c.clientPerNode(home.NewKey(t, access.TenantAdmin, access.Operator, access.Compliance))
-	hook := all[1].Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": r.URL})).Want(t, 201).Text(t, "id")
+	home := c.Nodes[0].Tenant(t)
+	admins := c.clientPerNode(home.Admin)
+	all := c.clientPerNode(home.NewKey(t, access.Operator, access.Compliance))
+	hook := admins[1].Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": r.URL})).Want(t, 201).Text(t, "id")
 	var sessions []string
 	for range 2 {
 		for _, at := range all {
@@ -65,10 +66,10 @@ func (c *testCluster) testWebhooks(t *testing.T) {
 			t.Errorf("a webhook heard of %d changes of %s", n, id)
 		}
 	}
-	for _, at := range all { // the followers ask the leader
+	for _, at := range admins { // the followers ask the leader
 		testwait.Until(t, func() bool {
 			return at.Do(t, "GET", "/v1/webhooks/"+hook+"/deliveries", nil).Status == 200
 		}, func() string { return "the last tries" })
 	}
-	all[0].Do(t, "DELETE", "/v1/webhooks/"+hook, nil).Want(t, 200)
+	admins[0].Do(t, "DELETE", "/v1/webhooks/"+hook, nil).Want(t, 200)
 }

@@ -334,11 +334,13 @@ func (n *Tenant) NewKey(t testing.TB, roles ...access.Role) *Client {
 // clientWithKey returns the tenant's newest client, whose key is given.
 func (n *Tenant) clientWithKey(t testing.TB, key string) *Client {
 	t.Helper()
+	var all []api.Client
 	for query := ""; ; {
 		var page api.Clients
 		n.Admin.Do(t, "GET", "/v1/clients?limit=200"+query, nil).Want(t, 200).JSON(t, &page)
+		all = append(all, page.Clients...)
 		if page.Next == nil {
-			return &Client{Key: key, ID: page.Clients[len(page.Clients)-1].Id, node: n.Admin.node}
+			return &Client{Key: key, ID: all[len(all)-1].Id, node: n.Admin.node}
 		}
 		query = "&cursor=" + *page.Next
 	}

@@ -45,8 +45,12 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	os.Setenv("GATEHOUSE_ACCEPT_SPECIMENS", "1")                // tests have no other documents; earlier releases refuse the flag
-	os.Setenv("GATEHOUSE_TEST_WAIVERS", "specimens conditions") // the nodes of this release stay live; see process.Waivers
+	if err := errors.Join(
+		os.Setenv("GATEHOUSE_ACCEPT_SPECIMENS", "1"),                // tests have no other documents; earlier releases refuse the flag
+		os.Setenv("GATEHOUSE_TEST_WAIVERS", "specimens conditions"), // the nodes of this release stay live; see process.Waivers
+	); err != nil {
+		panic(err)
+	}
 	if root := os.Getenv(rootVariable); root != "" {
 		execInRoot(root)
 	}

@@ -127,7 +127,7 @@ func (a *applier) untieAdministrators(tenant string) error {
 	var err error
 	a.Scan(table.Clients, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = db.Load[command.Client](a, table.Clients, k); err == nil && c.RevokedNs == 0 && slices.Contains(c.Roles, TenantAdmin) {
+		if c, err = db.Load[command.Client](a, table.Clients, k); err == nil && c.RevokedNs == 0 && slices.ContainsFunc(c.Roles, administers) {
 			all = append(all, c)
 		}
 		return err == nil

@@ -304,6 +304,11 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			linked := all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
 			path = strings.Replace(path, have["session"], linked, 1)
 		}
+		if r.Operation == "detachSession" { // in a trial, that deletes the session at once
+			p := appliancetest.Evidence(t)
+			other := all.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "detached", p.Document, p.Selfie))
+			path = strings.Replace(path, have["session"], other.Want(t, 200).Text(t, "id"), 1)
+		}
 		if r.Operation == "submitSession" {
 			all.Put(t, have["session"], "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 		}
