@@ -198,7 +198,7 @@ func (w *window) addCPU() error {
 }
 
 func (w *window) finalise(ctx context.Context) error {
-	_, err := w.admin.Finalise(ctx, nil)
+	_, err := w.admin.Finalise(ctx)
 	return err
 }
 

@@ -82,7 +82,7 @@ func runClusterFinalise(ctx context.Context, c *cli.Call, n *client.Client, args
 	if err != nil {
 		return nil, err
 	}
-	after, err := n.Finalise(ctx, choices)
+	after, err := n.FinaliseWith(ctx, choices)
 	if err != nil {
 		return nil, err
 	}
