@@ -223,7 +223,7 @@ func (c *testCluster) testErasure(t *testing.T) {
 		}, func() string { return fmt.Sprintf("node %d: the pictures of an erased person are gone", i) })
 	}
 	session, subject, pictures := person()
-	by := c.Nodes[2].At(home.Key(t, access.Compliance, access.TenantAdmin))
+	by := c.Nodes[2].At(home.Key(t, access.Compliance))
 	by.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
 	for i := range c.Nodes {
 		gone(i, session, pictures)

@@ -26,7 +26,7 @@ func (c *testCluster) testSignIn(t *testing.T) {
 		services[i] = n.Appliance().Staff()
 	}
 	home := c.Nodes[0].Home
-	admins := c.clientPerNode(home.NewKey(t, access.TenantAdmin))
+	admins := c.clientPerNode(home.Admin)
 	// at returns a node's service once it has applied all committed entries, as the API layer ensures.
 	at := func(i int) *staff.Service {
 		t.Helper()
