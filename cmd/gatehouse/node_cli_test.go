@@ -105,7 +105,8 @@ func (s *testNode) createClient(t *testing.T, name string, roles ...string) {
 		args = append(args, "--role", r)
 	}
 	if slices.Contains(roles, "operator") {
-		if o := s.runAs(t, "admin", append(args, "--may-vouch")...); !strings.Contains(o.stderr, "command version 9") {
+		o := s.runAs(t, "admin", append(args, "--may-vouch")...)
+		if isTooOld := strings.Contains(o.stderr, "command version 9") || strings.Contains(o.stderr, "unknown member"); !isTooOld {
 			require.Zero(t, o.code, "creating a client that may vouch: %+v", o)
 			return
 		}
