@@ -100,6 +100,10 @@ func (n *Node) downgradeCommand(c *command.Command) (*command.Command, error) {
 	if c, err = command.Downgrade(c, uint32(max(1, active))); errors.Is(err, command.ErrNewer) {
 		err = fmt.Errorf("%w: %w", ErrVersion, err)
 	}
+	if err == nil && active >= command.Version { // an earlier release would apply it by its own rules, if it could read it
+		c = proto.CloneOf(c)
+		c.Version = command.Version
+	}
 	return c, err
 }
 

@@ -94,7 +94,7 @@ func TestMixedReleases(t *testing.T) {
 	second.stop(t)
 	o = run(t, exec.Command(old, append([]string{"run", "--data", second.Data, "--json"}, second.Flags...)...))
 	assert.Equal(t, 13, o.code, "the release before, after the end: exit code: %+v", o)
-	assert.Regexp(t, fmt.Sprintf("version %d of the commands|a newer release of gatehouse wrote", commands.Version), o.stderr,
+	assert.Regexp(t, fmt.Sprintf("version %d (of the commands|is not supported)|a newer release of gatehouse wrote", commands.Version), o.stderr,
 		"the release before, after the end")
 	c.waitForWrites(5)
 	c.assertServing("one is away")
