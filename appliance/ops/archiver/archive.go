@@ -96,6 +96,9 @@ type Archiver struct {
 	refreshing sync.Mutex // keeps an older view of the state from replacing a newer one
 	continuing sync.Mutex // held by Continue
 
+	started     chan struct{} // closed by Run, which a node calls after it has begun to answer requests
+	markStarted func()
+
 	mu      sync.Mutex
 	start   func(*writer) // nil unless Run is running
 	writers [2]*writer    // nil: that backup is not enabled, or the node is sealed
@@ -106,7 +109,8 @@ type Archiver struct {
 func New(c Config) *Archiver {
 	c.Every = cmp.Or(c.Every, pieceEvery)
 	c.proof = &rollbackProof{}
-	return &Archiver{Config: c}
+	started := make(chan struct{})
+	return &Archiver{Config: c, started: started, markStarted: sync.OnceFunc(func() { close(started) })}
 }
 
 // Run writes the backups until ctx ends. It then abandons writers whose target hangs.
@@ -117,6 +121,7 @@ func (a *Archiver) Run(ctx context.Context) {
 	a.mu.Lock()
 	a.start = func(w *writer) { w.start(ctx) }
 	a.mu.Unlock()
+	a.markStarted()
 	for range task.Every(ctx, min(time.Second, a.Every), nil) {
 		a.syncWriters()
 		for _, w := range a.activeWriters() {
@@ -172,6 +177,45 @@ func (a *Archiver) activeWriters() []*writer {
 	both := a.writers
 	a.mu.Unlock()
 	return slices.DeleteFunc(both[:], func(w *writer) bool { return w == nil })
+}
+
+// awaitWriters returns the writers of the backups that the state has. On a node that is starting, it waits for Run.
+func (a *Archiver) awaitWriters(ctx context.Context) ([]*writer, error) {
+	both, err := a.backups()
+	if err != nil || !both.Enabled() {
+		return nil, err
+	}
+	select {
+	case <-a.started:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	a.syncWriters()
+	return a.activeWriters(), nil
+}
+
+// writersToReport returns a writer for each enabled backup, without waiting. The writers follow the state a moment after
+// a start, an unsealing or another node's change. Until then an idle one stands in, so that no backup passes for disabled.
+func (a *Archiver) writersToReport() (all []*writer) {
+	both, err := a.backups()
+	if err != nil || a.Keys.Sealed() { // the node reports both elsewhere
+		return a.activeWriters()
+	}
+	a.mu.Lock()
+	active := a.writers
+	a.mu.Unlock()
+	for slot, row := range both {
+		if row.GetEnabledNs() == 0 {
+			continue
+		}
+		w := active[slot]
+		if w == nil || w.identity != backupIDOf(row) {
+			w = newWriter(&a.Config, slot, row)
+			w.loadProgress()
+		}
+		all = append(all, w)
+	}
+	return all
 }
 
 // AddPictures queues pictures that the state has just started to reference.

@@ -349,3 +349,22 @@ func TestSecretChangesDuringACopy(t *testing.T) {
 		t.Errorf("the old secret opens a copy of the keys: %v", err)
 	}
 }
+
+// A node answers requests before it runs its archiver.
+func TestBackupIsEnabledBeforeTheArchiverRuns(t *testing.T) {
+	c := newThreeNodes(t)
+	n, admin := c.nodes[1], access.Caller{Client: "cli_a", Authn: access.ByKey}
+	assert.Equal(t, c.from[0], n.Status()[0].Target, "the target in the status")
+	assert.False(t, n.Status().DrillOverdue(time.Now().AddDate(1, 0, 0)), "an alarm before the last drill is known")
+	assert.Len(t, n.Describe(t.Context()), 1, "the archives")
+
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	assert.ErrorIs(t, n.RunNow(impatient, admin), context.Canceled, "a request that does not wait")
+
+	answer := make(chan error)
+	go func() { answer <- n.RunNow(t.Context(), admin) }()
+	c.run(n)
+	require.NoError(t, <-answer, "a request that waits")
+	assert.True(t, n.HasCopy(), "a copy of the state is written")
+}

@@ -14,21 +14,24 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 )
 
 // requireWriters returns the active writers, or an API error if no backup is enabled.
-func (a *Archiver) requireWriters() ([]*writer, error) {
-	a.syncWriters()
-	all := a.activeWriters()
-	if len(all) == 0 {
-		return nil, problem.New(problem.ClusterState, "no backup is enabled").WithAdvice("run 'gatehouse backup enable'")
+func (a *Archiver) requireWriters(ctx context.Context) ([]*writer, error) {
+	all, err := a.awaitWriters(ctx)
+	switch {
+	case err != nil || len(all) > 0:
+		return all, err
+	case a.Keys.Sealed():
+		return nil, keys.ErrSealed
 	}
-	return all, nil
+	return nil, problem.New(problem.ClusterState, "no backup is enabled").WithAdvice("run 'gatehouse backup enable'")
 }
 
 // Disable stops writing both backups, or only the second. It leaves the archives as they are.
 func (a *Archiver) Disable(ctx context.Context, c access.Caller, onlySecond bool) error {
-	all, err := a.requireWriters()
+	all, err := a.requireWriters(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,7 +60,7 @@ func (a *Archiver) Disable(ctx context.Context, c access.Caller, onlySecond bool
 // RunNow writes the log, all missing pictures and a new copy of the state to each backup. If that takes more
 // than some seconds, it continues in the background and Status.Running is set.
 func (a *Archiver) RunNow(ctx context.Context, c access.Caller) error {
-	if _, err := a.requireWriters(); err != nil {
+	if _, err := a.requireWriters(ctx); err != nil {
 		return err
 	}
 	e := proposal.Event(c, audit.BackupCreate, "backup", "")
@@ -82,8 +85,7 @@ const firstCopyTimeout = 3 * time.Second
 func (a *Archiver) AwaitCopy(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, firstCopyTimeout)
 	defer cancel()
-	a.syncWriters()
-	if !a.HasCopy() && a.Status().Worst().Problem == "" {
+	if _, err := a.awaitWriters(ctx); err == nil && !a.HasCopy() && a.Status().Worst().Problem == "" {
 		a.requestAndWait(ctx, false)
 	}
 }
@@ -96,7 +98,7 @@ func (a *Archiver) ChangeSecret(ctx context.Context, c access.Caller, secretText
 	if err != nil {
 		return problem.New(problem.BadValue, "%v", err).WithField("secret")
 	}
-	all, err := a.requireWriters()
+	all, err := a.requireWriters(ctx)
 	if err != nil {
 		return err
 	}
@@ -168,7 +170,7 @@ const describeTimeout = 10 * time.Minute
 // Describe lists the enabled backups. One that cannot be read has an error instead of its figures.
 func (a *Archiver) Describe(ctx context.Context) []api.BackupArchive {
 	all := []api.BackupArchive{}
-	for _, w := range a.activeWriters() {
+	for _, w := range a.writersToReport() {
 		found := make(chan backup.Info, 1)
 		err := runWithTimeout(ctx, describeTimeout, func(ctx context.Context) error {
 			o, err := w.open(ctx)

@@ -35,6 +35,8 @@ type Status struct {
 	Running      bool   // a requested backup is being written
 	Problem      string // why the backup is failing
 	KeysProblem  string // why expired key copies still exist
+
+	idle bool // no writer runs yet, so Drilled is not known
 }
 
 // Statuses describes the first and the second backup.
@@ -42,7 +44,7 @@ type Statuses [2]Status
 
 // Status returns the state of both backups without waiting for a target.
 func (a *Archiver) Status() (both Statuses) {
-	for _, w := range a.activeWriters() {
+	for _, w := range a.writersToReport() {
 		both[w.slot] = w.status()
 	}
 	return both
@@ -66,7 +68,7 @@ func (both Statuses) LagProblem() string {
 // time starts when it was enabled.
 func (both Statuses) DrillOverdue(now time.Time) bool {
 	return slices.ContainsFunc(both[:], func(s Status) bool {
-		return s.Target != "" && now.Sub(s.Enabled) > MaxDrillAge && now.Sub(s.Drilled) > MaxDrillAge
+		return s.Target != "" && !s.idle && now.Sub(s.Enabled) > MaxDrillAge && now.Sub(s.Drilled) > MaxDrillAge
 	})
 }
 
@@ -95,6 +97,7 @@ func (w *writer) status() Status {
 	s := Status{Target: w.identity.Target, Keys: w.identity.Keys, Enabled: time.Unix(0, w.identity.EnabledNs), Index: w.matched, Lag: w.lag(),
 		Compared: w.compared, Copied: w.copied, Drilled: w.drilled, Running: w.serving || w.request != nil,
 		Problem: cmp.Or(w.problems[:]...), KeysProblem: w.keysProblem}
+	s.idle = w.cancel == nil
 	if !w.backlogSince.IsZero() {
 		s.PicturesLag = time.Since(w.backlogSince)
 	}
