@@ -18,14 +18,14 @@ func TestManualDescribesThePresent(t *testing.T) {
 	t.Chdir(root)
 	exempt := []string{
 		"docs/operations/upgrade.md",
-		"docs/operations/older-releases.md",
 		"docs/release-notes.md",
-		"docs/reference/settings.md", // A default depends on the release that created the tenant.
+		"docs/reference/settings.md",     // A default depends on the release that created the tenant.
+		"docs/reference/measurements.md", // Each figure names the release that it was measured with.
 	}
 	for path, page := range handWritten(t, ".md") {
 		isExempt := slices.Contains(exempt, path) || strings.HasPrefix(path, "docs/spec/")
 		if found := earlierRelease.FindString(page); found != "" && strings.HasPrefix(path, "docs/") && !isExempt {
-			t.Errorf("%s names release %s; move that to docs/operations/upgrade.md or docs/spec/compatibility.md", path, found)
+			t.Errorf("%s names release %s; move that to docs/operations/upgrade.md", path, found)
 		}
 	}
 }

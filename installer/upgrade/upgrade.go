@@ -223,7 +223,7 @@ func (s *Server) checkCompatible(ctx context.Context, to string, now *ClusterSta
 	}
 	if now.Active < known-1 {
 		return fmt.Errorf("%w: release %s serves only from command version %d on, and %d is active: finalise the release that runs now, "+
-			"or see 'gatehouse manual older-releases'", ErrNotNow, to, known-1, now.Active)
+			"or see 'gatehouse manual upgrade'", ErrNotNow, to, known-1, now.Active)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func unmigratedTenants(v *state.View) (closed []string, err error) {
 // migrationProblems says who is not served, and how far their migration is. The problems name the nodes of this release, because
 // that makes 'upgrade apply' roll a node back if the cluster was not ready for it.
 func (o *Overview) migrationProblems() (all []Problem) {
-	const runbook = "docs/operations/older-releases.md"
+	const runbook = "docs/operations/upgrade.md#the-maintenance-window"
 	nodes := o.names(func(m *MemberStatus) bool { return m.Commands >= command.Version })
 	if o.Active < command.OldestServed {
 		cause := fmt.Sprintf("The data has command version %d, of a release before 0.7.0. NODE cannot serve anybody until it is migrated.", o.Active)

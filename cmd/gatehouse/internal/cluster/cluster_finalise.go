@@ -34,7 +34,7 @@ file. Two administrators then each run the command with it, within a day.
 
 Data of a release before 0.7.0 is finalised in two steps. The first time, the command
 starts its migration, after which the cluster serves as if it had run 0.7.0. See
-'gatehouse manual older-releases'.
+'gatehouse manual upgrade'.
 
 The command fails if any node still runs the earlier release. A node that is down counts
 with the release that it last ran. 'gatehouse cluster status' shows each node's release.

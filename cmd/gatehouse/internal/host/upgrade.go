@@ -70,7 +70,7 @@ upgrade ('gatehouse cluster finalise').
 
 Coming from a release before 0.7.0, stop all nodes, and run the new program with
 --stopped. It tests the release and makes it the current one, without asking the cluster
-or starting the node. See 'gatehouse manual older-releases'.
+or starting the node. See 'gatehouse manual upgrade'.
 
 Run the command as root, with a platform administrator's profile. The profile must
 include the address of this server's node. A standby needs no profile: it is only tested

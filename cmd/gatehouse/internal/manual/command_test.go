@@ -63,7 +63,7 @@ func TestCommand(t *testing.T) {
 		"hsm":                                   `^## Use an HSM\n`,
 		"hsm#Wrong PINs":                        `^### Wrong PINs\n`,
 		"lists#outdated-content":                `^## Outdated content\n`,
-		"release-notes#if-you-run-020":          `^## From release 0.2.0\n`,
+		"release-notes#if-you-run-020":          `^## From a release before 0.7.0\n`,
 		`--search "disk full"`:                  `#a-disk-is-full`,
 		"--search lost password":                `docs/operations/users\.md`,
 		"--search zzzz":                         `^No section`,

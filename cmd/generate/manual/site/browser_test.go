@@ -45,7 +45,7 @@ func TestInBrowser(t *testing.T) {
 		for former, today := range map[string]string{
 			"operations/hsm.html":               "operations/keys.html#use-an-hsm",
 			"operations/hsm.html#wrong-pins":    "operations/keys.html#wrong-pins",
-			"release-notes.html#if-you-run-020": "operations/older-releases.html#from-release-020",
+			"release-notes.html#if-you-run-020": "operations/upgrade.html#from-a-release-before-070",
 			"runbook.html#all-servers-are-lost": "runbook.html#the-site-is-lost",
 		} {
 			b.Go(root + "/manual/" + former)
