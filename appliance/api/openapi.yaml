@@ -380,6 +380,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
       operationId: setSealPolicy
+      x-four-eyes: to require an HSM no longer
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: seal.policy
@@ -409,12 +410,14 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: addSlot
+      x-four-eyes: once a tenant has gone live
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: seal.slot.add
       x-client: AddSlot
       tags: [administration]
       summary: Add another way to unseal
+      description: If the answer is `awaits-approval`, repeat the request within a day of the approval.
       requestBody:
         required: true
         content:
@@ -1672,6 +1675,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
     put:
       operationId: setTenantKey
+      x-four-eyes: if the tenant has another key
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: tenant.key
@@ -1700,13 +1704,14 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: removeTenantKey
+      x-four-eyes: always
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: tenant.key
       x-client: RemoveTenantKey
       tags: [administration]
       summary: Stop using a tenant's key in the HSM
-      description: It needs that key, so it cannot unlock a tenant whose key was withdrawn.
+      description: It needs that key, so it cannot unlock a tenant whose key was withdrawn. After `awaits-approval`, repeat the request within a day of the approval.
       responses:
         "200": {description: An empty list, content: {application/json: {schema: {$ref: "#/components/schemas/TenantKeys"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2459,6 +2464,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: removeWebhook
+      x-four-eyes: unless it is switched off
       x-roles: [tenant_admin]
       x-while: {suspended: true, locked: false}
       x-audit: webhook.change
@@ -5433,6 +5439,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     delete:
       operationId: endMonitoring
+      x-four-eyes: always
       x-roles: [compliance]
       x-while: {suspended: true, locked: false}
       x-audit: monitoring.end

@@ -65,13 +65,14 @@ const (
 
 	CommandRefused Action = "command.refused"
 
-	ConfigActivate Action = "config.activate"
-	ConfigApprove  Action = "config.approve"
-	ConfigLapse    Action = "config.lapse"
-	ConfigPropose  Action = "config.propose"
-	ConfigReject   Action = "config.reject"
-	ConfigRollback Action = "config.rollback"
-	ConfigTariff   Action = "config.tariff"
+	ConfigActivate  Action = "config.activate"
+	ConfigApprove   Action = "config.approve"
+	ConfigLapse     Action = "config.lapse"
+	ConfigPermitUse Action = "config.permit.use"
+	ConfigPropose   Action = "config.propose"
+	ConfigReject    Action = "config.reject"
+	ConfigRollback  Action = "config.rollback"
+	ConfigTariff    Action = "config.tariff"
 
 	ConnectorChange Action = "connector.change"
 	ConnectorQuery  Action = "connector.query"
@@ -341,6 +342,7 @@ var actionDescriptions = []actionDescription{
 	{action: ConfigActivate, text: "a configuration of a tenant took effect"},
 	{action: ConfigApprove, text: "a change of configuration was approved by a second person"},
 	{action: ConfigLapse, text: "a proposed change expired, or its proposer left", since: 6},
+	{action: ConfigPermitUse, text: "an administrator added a slot or changed a tenant's key, as a second person had approved", since: 9},
 	{action: ConfigPropose, text: "a change of configuration was proposed"},
 	{action: ConfigReject, text: "a proposed change of configuration was rejected"},
 	{action: ConfigRollback, text: "an earlier configuration took effect again"},

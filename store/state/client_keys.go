@@ -81,6 +81,8 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 	if len(p.Key) > 0 {
 		c.OldKeys = append(c.OldKeys, &command.OldKey{Key: c.Key, UntilNs: now + p.OverlapNs})
 		c.Key, c.RotatedNs = p.Key, now
+		a.dropOvertaken(ProposedVouching, c.Id)
+		a.dropOvertaken(ProposedClientKey, c.Id)
 		if by := a.actorAsIssuer(); by != nil && by.Id != c.Id { // whoever gets the key can act as the client
 			c.RotatedBy = appendIssuer(c.RotatedBy, by)
 		}

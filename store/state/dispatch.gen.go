@@ -310,6 +310,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.goLive(payload.(*command.GoLive))
 	case command.Type_SCREEN_ELSEWHERE:
 		return a.screenElsewhere(payload.(*command.ScreenElsewhere))
+	case command.Type_GRANT_PERMIT:
+		return a.grantPermit(payload.(*command.Permit))
+	case command.Type_USE_PERMIT:
+		return a.usePermit(payload.(*command.Permit))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -20,6 +20,16 @@ func (g *generator) proposalMove() {
 		g.step(g.sentBy(oneOf(g, "cli_admin_1", "cli_admin_2"), first))
 	}
 
+	permit := &command.Permit{Holder: "cli_admin_1", Slot: &command.SlotPlan{Kind: oneOf(g, "shamir", "passphrase")}}
+	grant := by("cli_admin_1", g.command(command.Type_GRANT_PERMIT, "", permit))
+	g.step(grant)
+	if g.oneIn(2) {
+		g.step(g.sentBy("cli_admin_2", grant))
+	}
+	if g.oneIn(2) {
+		g.step(by("cli_admin_1", g.command(command.Type_USE_PERMIT, "", permit)))
+	}
+
 	var open []state.Pending
 	g.view(func(v *state.View) { open, _ = v.Proposals("ten_b", g.now) }) // Check reports a damaged row
 	for _, p := range open {

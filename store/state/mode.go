@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"gatehouse/store/command"
@@ -69,6 +70,23 @@ func (v *View) HasTwoPlatformAdmins() (bool, error) {
 		}
 	}
 	return false, err
+}
+
+// HasSolePlatformAppointer reports whether the tenant that runs the cluster has never had a second tenant_admin. The first
+// could then appoint platform administrators alone, however many there are.
+func (v *View) HasSolePlatformAppointer() (bool, error) {
+	tenants, err := v.Tenants()
+	if err != nil {
+		return false, err
+	}
+	for _, t := range tenants {
+		isPlatform, err1 := isPlatformTenant(v, t.Id)
+		n, err2 := countHolders(v, t, TenantAdmin, 2, false)
+		if err := cmp.Or(err1, err2); err != nil || isPlatform {
+			return n < 2 && !HasHadColleagues(t), err
+		}
+	}
+	return false, nil
 }
 
 // IsTrial reports whether the cluster never serves real people. A state that cannot be read reports that elsewhere.

@@ -41,7 +41,8 @@ func (a *applier) screenElsewhere(p *command.ScreenElsewhere) error {
 		return err
 	}
 	a.Answer.Id = t.Id
-	if t.ScreensElsewhere == p.Enabled {
+	withdrawsProposal := !p.Enabled && a.dropOvertaken(ProposedScreeningElsewhere, t.Id)
+	if t.ScreensElsewhere == p.Enabled && !withdrawsProposal {
 		a.Events = nil
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -52,6 +53,17 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 	case *command.ChangeWebhook:
 		w, err := db.LoadOptional[command.Webhook](a, table.Webhooks, table.Key(a.Tenant, p.Webhook))
 		return actIf(p.Url != "" && !isSameSubscription(w, p), ProposedWebhook, p.Webhook), err
+	case *command.RemoveWebhook: // the bank's systems would no longer learn that an approval is taken back
+		w, err := db.LoadOptional[command.Webhook](a, table.Webhooks, table.Key(a.Tenant, p.Webhook))
+		return actIf(!w.GetOff(), ProposedWebhookRemoval, p.Webhook), err
+	case *command.EndMonitoring: // one person reports that the customer has left, which starts the retention periods too
+		return act{ProposedMonitoringEnd, p.Session}, nil
+	case *command.Permit:
+		if a.Type == command.Type_GRANT_PERMIT {
+			return permitAct(p), nil
+		}
+	case *command.SealPolicy:
+		return actIf(!p.RequireHsm && a.Get(table.Meta, table.MetaSealPolicy) != nil, ProposedSealPolicy, ""), nil
 	case *command.SetBackup:
 		return actIf(p.Disable, ProposedBackupStop, backupName(p.Second)), nil
 	case *command.SetHold:
@@ -73,6 +85,18 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 		return act{ProposedUnblocking, p.Blocked}, nil
 	}
 	return act{}, nil
+}
+
+// dropOvertaken drops the proposal about an object that the command has changed in a way that its approver would not see: a
+// credential has a new holder, or somebody has asked for the opposite. It reports whether there was one.
+func (a *applier) dropOvertaken(kind ProposalKind, object string) bool {
+	key := proposalKey(a.Tenant, kind, object)
+	if a.Get(table.Proposals, key) == nil {
+		return false
+	}
+	a.Del(table.Proposals, key)
+	rule.AddFact(a.Events[0], "dropped_proposal", kind.Spec().Name)
+	return true
 }
 
 // appointsAdministrator reports whether the actor gives somebody an administrator's role, and nobody could approve that: the first
@@ -104,11 +128,14 @@ func grantsPower(old, u *command.User) bool {
 		return false
 	}
 
-	hasNewLink := len(u.GetLink()) > 0 && !bytes.Equal(u.Link, old.GetLink())
-	opensAccount := hasNewLink || old.GetDisabledNs() != 0
+	opensAccount := hasNewLink(old, u) || old.GetDisabledNs() != 0
 	return slices.ContainsFunc(u.GetRoles(), func(role string) bool {
 		return decidesOrVouches(role) && (opensAccount || !slices.Contains(old.GetRoles(), role))
 	})
+}
+
+func hasNewLink(old, u *command.User) bool {
+	return len(u.GetLink()) > 0 && !bytes.Equal(u.Link, old.GetLink())
 }
 
 // isSameProvider ignores the client secret, which lets nobody sign in.

@@ -52,6 +52,11 @@ const (
 	ProposedUnlinking
 	ProposedAttachmentRemoval
 	ProposedUnblocking
+	ProposedSlot
+	ProposedSealPolicy
+	ProposedTenantKey
+	ProposedWebhookRemoval
+	ProposedMonitoringEnd
 	endOfProposalKinds
 )
 
@@ -389,6 +394,16 @@ func (k ProposalKind) Spec() ProposalSpec {
 		return heldKind("attachment_removal", "Remove an attached file", "removeAttachment")
 	case ProposedUnblocking:
 		return heldKind("unblocking", "Remove a face from the blocklist", "removeBlocked")
+	case ProposedSlot:
+		return heldKind("slot", "Add a way to unseal", "addSlot")
+	case ProposedSealPolicy:
+		return heldKind("seal_policy", "Allow nodes without an HSM", "setSealPolicy")
+	case ProposedTenantKey:
+		return heldKind("tenant_key", "Remove or replace a tenant's key in the HSM", "removeTenantKey", "setTenantKey")
+	case ProposedWebhookRemoval:
+		return heldKind("webhook_removal", "Delete a webhook", "removeWebhook")
+	case ProposedMonitoringEnd:
+		return heldKind("monitoring_end", "Stop screening a monitored customer", "endMonitoring")
 	}
 	panic(fmt.Sprintf("state: register proposal kind %d in ProposalKind.Spec", k))
 }

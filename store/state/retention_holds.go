@@ -84,6 +84,7 @@ func (a *applier) setHold(p *command.SetHold) error {
 	} else if _, more := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, PersonID(u)), 0), "", MaxHolds-1); more {
 		return rule.Refuse(TooManyHolds)
 	}
+	a.dropOvertaken(ProposedHoldEnd, h.Object)
 	h.Tenant, h.Object, h.Subject, h.By, h.CreatedNs = a.Tenant, object, u.Id, a.Actor, a.ProposedAtNs
 	if h.UntilNs != 0 {
 		a.Put(table.Deadlines, holdDeadlineKey(h), nil)

@@ -38,7 +38,9 @@ func (a *applier) waiveLists(p *command.WaiveLists) error {
 	}
 
 	t.ListsWaivedUntilNs = 0
-	if !p.End {
+	if p.End {
+		a.dropOvertaken(ProposedListWaiver, a.Tenant)
+	} else {
 		if err := a.requireApproval(ProposedListWaiver, a.Tenant); err != nil {
 			return err
 		}

@@ -48,7 +48,8 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 		}
 	}
 	a.Answer.Id = c.Id
-	if proto.Equal(c, old) {
+	withdrawsGrant := p.MayVouch != nil && !*p.MayVouch && a.dropOvertaken(ProposedVouching, c.Id)
+	if proto.Equal(c, old) && !withdrawsGrant {
 		a.Events = nil // no change, so no audit event
 	}
 	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)

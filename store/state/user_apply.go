@@ -99,6 +99,9 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	if err := a.recordIssuers(old, u); err != nil {
 		return err
 	}
+	if hasNewLink(old, u) {
+		a.dropOvertaken(ProposedUser, u.Id)
+	}
 	u.Revision = a.serial(a.Tenant)
 	a.Answer.Id = u.Id
 	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0

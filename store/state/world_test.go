@@ -19,6 +19,8 @@ const start = int64(1_700_000_000_000_000_000)
 // actions maps a command type to the action of its event.
 var actions = map[command.Type]string{
 	command.Type_SET_API_AUTHORITY: "key.rotate", command.Type_SET_SEAL_POLICY: "seal.policy",
+	command.Type_GRANT_PERMIT:      "config.approve",
+	command.Type_USE_PERMIT:        "config.permit.use",
 	command.Type_GO_LIVE:           "tenant.live",
 	command.Type_SCREEN_ELSEWHERE:  "screening.elsewhere",
 	command.Type_SET_FACE_INDEX:    "gallery.rebuild",

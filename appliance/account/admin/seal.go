@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 )
 
@@ -127,12 +128,12 @@ func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (
 			return keys.Slot{}, nil, err
 		}
 	}
-	return s.addSlot(ctx, c, m, func() (keys.Slot, []string, error) { return s.Keys.Add(ctx, m) })
+	return s.addPermittedSlot(ctx, c, s.Node, m, func() (keys.Slot, []string, error) { return s.Keys.Add(ctx, m) })
 }
 
 // AddClusterSlot adds a set of shares that unseals every node.
 func (s *Service) AddClusterSlot(ctx context.Context, c access.Caller, m keys.Shares) (keys.Slot, []string, error) {
-	return s.addSlot(ctx, c, m, func() (keys.Slot, []string, error) {
+	return s.addPermittedSlot(ctx, c, "", m, func() (keys.Slot, []string, error) {
 		info, slot, texts, err := s.Keys.NewClusterSlot(m.Threshold, m.Count)
 		if err == nil {
 			err = s.Distributor.AddClusterSlot(ctx, slot)
@@ -141,8 +142,34 @@ func (s *Service) AddClusterSlot(ctx context.Context, c access.Caller, m keys.Sh
 	})
 }
 
+// slotMaker adds a slot, and returns it with its shares.
+type slotMaker func() (keys.Slot, []string, error)
+
+// addPermittedSlot adds a slot to a node, or to all if node is empty. In a cluster that has gone live, that takes two people:
+// its secret opens a stolen disk, and shares also give emergency access.
+func (s *Service) addPermittedSlot(ctx context.Context, c access.Caller, node string, m keys.Method, add slotMaker) (keys.Slot, []string, error) {
+	plan := &command.SlotPlan{Kind: string(m.Kind()), Node: node}
+	switch m := m.(type) {
+	case keys.KeyFile:
+		plan.Path = m.Path
+	case keys.HSMKey:
+		plan.HsmKey = m.Label
+	case keys.Shares:
+		plan.Threshold = uint32(m.Threshold)
+		plan.Shares = uint32(m.Count)
+	}
+
+	var slot keys.Slot
+	var shares []string
+	err := s.WithPermit(ctx, c, &command.Permit{Slot: plan}, func() (err error) {
+		slot, shares, err = s.addSlot(ctx, c, m, add)
+		return err
+	})
+	return slot, shares, err
+}
+
 // addSlot writes one audit event before add, and another with the slot ID afterwards.
-func (s *Service) addSlot(ctx context.Context, c access.Caller, m keys.Method, add func() (keys.Slot, []string, error)) (keys.Slot, []string, error) {
+func (s *Service) addSlot(ctx context.Context, c access.Caller, m keys.Method, add slotMaker) (keys.Slot, []string, error) {
 	facts := map[string]string{"kind": string(m.Kind()), "step": "begun"}
 	if split, ok := m.(keys.Shares); ok {
 		facts["threshold"], facts["shares"] = strconv.Itoa(split.Threshold), strconv.Itoa(split.Count)
@@ -179,6 +206,11 @@ func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) 
 			return err
 		}
 		if err := s.requireOwnSlots(ctx, slot); err != nil {
+			return err
+		}
+	}
+	if gone.Kind == keys.Shamir && !others.Has(keys.Shamir) {
+		if err := s.requireWayToNewShares(); err != nil {
 			return err
 		}
 	}

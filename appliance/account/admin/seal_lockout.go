@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/keys"
+	"gatehouse/store/state"
 )
 
 // This file refuses the requests after which nobody could unseal a node.
@@ -26,6 +28,17 @@ func (s *Service) requireOwnSlots(ctx context.Context, shares string) error {
 			WithAdvice("repair that, or add other shares first with 'gatehouse seal add shamir --cluster'")
 	}
 	return err
+}
+
+// requireWayToNewShares refuses to remove the last shares if nobody is left to approve new ones.
+func (s *Service) requireWayToNewShares() error {
+	hasGoneLive, err1 := state.Read(s.State, (*state.View).HasAnyGoneLive)
+	hasTwo, err2 := state.Read(s.State, (*state.View).HasTwoPlatformAdmins)
+	if err := cmp.Or(err1, err2); err != nil || hasTwo || !hasGoneLive {
+		return err
+	}
+	return problem.New(problem.LastOne, "the only shares cannot be removed while the cluster has one administrator, who cannot add others alone").
+		WithAdvice("first use them with 'gatehouse emergency-access', and appoint a second administrator")
 }
 
 // requireWayToUnseal refuses to wipe the keys from memory while that is their only copy.

@@ -36,6 +36,17 @@ func (m *Manager) Set(ctx context.Context, c access.Caller, tenant, label string
 	if err := m.checkLabel(label); err != nil {
 		return err
 	}
+
+	if row.HsmKey == nil {
+		return m.protect(ctx, c, row, label, create)
+	}
+	// The move takes two like a removal, because withdrawing the current key would no longer lock the tenant.
+	permit := &command.Permit{TenantKey: &command.TenantKeyPlan{Tenant: tenant, HsmKey: label}}
+	return m.WithPermit(ctx, c, permit, func() error { return m.protect(ctx, c, row, label, create) })
+}
+
+func (m *Manager) protect(ctx context.Context, c access.Caller, row *command.Tenant, label string, create bool) error {
+	tenant := row.Id
 	p, secret, err := m.prepare(ctx, row)
 	if err != nil {
 		return err
@@ -84,7 +95,9 @@ func (m *Manager) Remove(ctx context.Context, c access.Caller, tenant string) er
 	if p.Key, err = m.Keys.ReleaseTenant(tenant, row.Key, secret); err != nil {
 		return err
 	}
-	return m.commit(ctx, c, tenant, p, map[string]string{"change": "disabled"})
+
+	permit := &command.Permit{TenantKey: &command.TenantKeyPlan{Tenant: tenant}}
+	return m.WithPermit(ctx, c, permit, func() error { return m.commit(ctx, c, tenant, p, map[string]string{"change": "disabled"}) })
 }
 
 func (m *Manager) readForChange(ctx context.Context, tenant string) (row *command.Tenant, err error) {

@@ -232,6 +232,13 @@ func (m *merger) dropProposals() error {
 		m.report.add(proposalGone, table.FirstPart(k), "", "The acts that awaited a second person are dropped. Propose them again.")
 		return true
 	})
+	if m.rows.Get(table.Meta, table.MetaPermits) != nil { // they may have been used since
+		a := m.newEdit("")
+		a.Del(table.Meta, table.MetaPermits)
+		if err := m.flush(a); err != nil {
+			return err
+		}
+	}
 	return m.clearTable(table.Proposals)
 }
 

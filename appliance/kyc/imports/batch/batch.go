@@ -9,6 +9,7 @@ package batch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -127,12 +128,18 @@ func (s *Service) End(ctx context.Context, c access.Caller, subject string) (*co
 	if len(all) == 0 {
 		return nil, problem.New(problem.NotFound, "the customer was never put under monitoring from a file")
 	}
+	var awaiting error // of the first record; the others are proposed too, so that one round of approvals ends them all
 	for _, record := range all {
 		e := proposal.Event(c, audit.MonitoringEnd, "session", record.Id)
 		e.Subject = record.Subject
-		if _, err := s.store.Propose(ctx, c, command.Type_END_MONITORING, &command.EndMonitoring{Session: record.Id}, nil, e); err != nil {
+		_, err := s.store.Propose(ctx, c, command.Type_END_MONITORING, &command.EndMonitoring{Session: record.Id}, nil, e)
+		if err != nil && problem.AsAwaiting(err) == nil {
 			return nil, err
 		}
+		awaiting = cmp.Or(awaiting, err)
+	}
+	if awaiting != nil {
+		return nil, awaiting
 	}
 	return s.store.Session(c.Tenant, all[0].Id)
 }

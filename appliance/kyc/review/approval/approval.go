@@ -68,6 +68,8 @@ func (r Request) AfterApproval() string {
 	switch r.Kind {
 	case state.ProposedBackup, state.ProposedImport:
 		return "its proposer must now repeat their command"
+	case state.ProposedSlot, state.ProposedTenantKey:
+		return "its proposer must now repeat their command, within a day"
 	case state.ProposedTenantExport:
 		return "the export can now be downloaded with 'gatehouse tenant export'"
 	case state.ProposedRetention:

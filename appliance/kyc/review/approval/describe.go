@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -39,6 +40,17 @@ func (s *Service) describeHeld(p state.Pending) []string {
 		return describeWebhook(held.Webhook.Url, held.Webhook.Types, held.Webhook.Kinds, held.Webhook.WithReference)
 	case *command.ChangeWebhook:
 		return append([]string{"webhook: " + held.Webhook}, describeWebhook(held.Url, held.Types, held.Kinds, held.WithReference)...)
+	case *command.RemoveWebhook:
+		return s.describeStoredWebhook(p.Home, held.Webhook)
+	case *command.EndMonitoring:
+		return []string{"person: " + p.Held.Events[0].Subject, "effect: a change of the lists no longer raises an alert about them"}
+	case *command.SealPolicy:
+		return []string{"effect: a node with a key file may join, and the others may get one"}
+	case *command.Permit:
+		if held.TenantKey != nil {
+			return s.describeTenantKey(held.TenantKey)
+		}
+		return describeSlot(held.Slot)
 	case *command.SetBackup:
 		return []string{"backup: " + p.Object}
 	case *command.SetHold:
@@ -75,7 +87,46 @@ func (s *Service) describeStoredClient(tenant, client string) []string {
 	if err != nil { // the approval reports it
 		return []string{"client: " + client}
 	}
-	return append(describeClient(row), "id: "+client)
+
+	facts := append(describeClient(row), "id: "+client)
+	if n := len(row.RotatedBy); n > 0 {
+		facts = append(facts, fmt.Sprintf("key: %s got a new one on %s", row.RotatedBy[n-1].Id, day(row.RotatedBy[n-1].AtNs)))
+	}
+	return facts
+}
+
+func (s *Service) describeStoredWebhook(tenant, webhook string) []string {
+	facts := []string{"webhook: " + webhook}
+	row, err := state.Read(s.store.State, func(v *state.View) (*command.Webhook, error) { return v.Webhook(tenant, webhook) })
+	if err != nil { // the approval reports it
+		return facts
+	}
+	return append(facts, describeWebhook(row.Url, row.Types, row.Kinds, row.WithReference)...)
+}
+
+func (s *Service) describeTenantKey(plan *command.TenantKeyPlan) []string {
+	name := plan.Tenant
+	if row, err := state.Read(s.store.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(plan.Tenant) }); err == nil {
+		name = row.Name + " (" + row.Id + ")"
+	}
+	return []string{"tenant: " + name, "next key: " + cmp.Or(plan.HsmKey, "none"), "effect: withdrawing its current key no longer locks it"}
+}
+
+func describeSlot(plan *command.SlotPlan) []string {
+	unseals := "unseals: " + cmp.Or(plan.Node, "every node")
+	switch keys.SlotKind(plan.Kind) {
+	case keys.Shamir:
+		return []string{
+			fmt.Sprintf("slot: %d shares, of which %d are needed", plan.Shares, plan.Threshold),
+			unseals,
+			"secret: the proposer sees all shares, and enough of them give emergency access; watch them being handed out",
+		}
+	case keys.File:
+		return []string{"slot: a key file at " + plan.Path, unseals}
+	case keys.HSM:
+		return []string{"slot: " + cmp.Or(plan.HsmKey, "a new key") + " in the HSM", unseals}
+	}
+	return []string{"slot: a passphrase that the proposer chooses", unseals}
 }
 
 func userChange(e *command.Event) string {
