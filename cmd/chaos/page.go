@@ -105,12 +105,12 @@ func codes(exits map[int]int) string {
 }
 
 // standbySection renders the results of standby.
-func standbySection(r *siteLoss) []byte {
+func standbySection(r *siteLoss, release string) []byte {
 	var b bytes.Buffer
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	say("\n**Data: simulated** sessions and network. `make chaos-standby` writes this section. Measured once, on %s, on %d cores of one "+
+	say("\n**Data: simulated** sessions and network. `make chaos-standby` writes this section. Measured once, on %s, with %s, on %d cores of one "+
 		"machine, which both sites, the archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
-		r.began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.sessions, r.visits, r.seed)
+		r.began.UTC().Format(time.DateOnly), release, runtime.NumCPU(), r.sessions, r.visits, r.seed)
 	held := fmt.Sprintf("%d generated, decided identity verifications, each with a face and two placeholder files of 64 bytes for its pictures",
 		r.sessions/r.visits)
 	if others := r.sessions - r.sessions/r.visits; others > 0 {

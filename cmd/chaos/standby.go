@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/internal/process"
 )
 
@@ -45,7 +46,12 @@ func (s *settings) standby(ctx context.Context, f *figures) error {
 	if s.doc == "" {
 		return nil
 	}
-	return replaceSection(s.doc, standbyHeading, standbySection(r))
+
+	release, err := figure.Release(".")
+	if err != nil {
+		return err
+	}
+	return replaceSection(s.doc, standbyHeading, standbySection(r, release))
 }
 
 const (

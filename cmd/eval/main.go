@@ -246,10 +246,16 @@ func updateDocs(r *figure.Report, page, command string) error {
 	if runtime.NumCPU() == 1 {
 		hardware = "1 core of " + rig.CPUModel()
 	}
-	if err := r.UpdatePage(page, command, hardware, now); err != nil {
+	release, err := figure.Release(".")
+	if err != nil {
 		return err
 	}
-	if err := r.UpdateData(filepath.Dir(page), command, hardware, now); err != nil {
+
+	setup := release + ", " + hardware
+	if err := r.UpdatePage(page, command, setup, now); err != nil {
+		return err
+	}
+	if err := r.UpdateData(filepath.Dir(page), command, setup, now); err != nil {
 		return err
 	}
 	return figure.WriteSummary(filepath.Dir(page))

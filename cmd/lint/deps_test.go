@@ -60,7 +60,7 @@ var mayImport = map[string][]string{
 	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier"},        // generates code and pages from the specifications
 	"cmd/eval": {"cmd/internal", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "engine/specimen/namecard",
 		"engine/onnx/onnxtest", "cluster", "store", "ui/browser"},
-	"cmd/chaos": {"appliance", "installer", "cmd/eval/past", "cmd/internal/process",
+	"cmd/chaos": {"appliance", "installer", "cmd/eval/figure", "cmd/eval/past", "cmd/internal/process",
 		"store/audit", "store/backup", "store/disk", "store/earlier"}, // kills the real binary
 }
 

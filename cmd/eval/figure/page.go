@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,22 @@ const dataFile = "figures.txt"
 
 // MeasuredBy returns the words that begin a command's part of a page.
 func MeasuredBy(command string) string { return "Measured by `go run ./cmd/eval " + command + "`" }
+
+// Release returns the words that name the release of the sources in the folder root, such as "release 0.8.0". It reads the
+// sources, because many commands measure without a built program.
+func Release(root string) (string, error) {
+	file := filepath.Join(root, "cmd", "gatehouse", "main.go")
+	source, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("cannot tell which release is measured: %w", err)
+	}
+
+	version := regexp.MustCompile(`(?m)^\s*version\s*= "([^"]+)"`).FindSubmatch(source)
+	if version == nil {
+		return "", fmt.Errorf("cannot tell which release is measured: %s sets no version", file)
+	}
+	return "release " + string(version[1]), nil
+}
 
 // CheckPage returns an error if page has no part for command. Call it before a run, so that hours of
 // measuring are not lost to a wrong page.

@@ -51,6 +51,16 @@ func TestUpdatePage(t *testing.T) {
 	}
 }
 
+func TestReleaseIsThatOfTheSources(t *testing.T) {
+	release, err := Release("../../..")
+	if err != nil || !strings.HasPrefix(release, "release 0.") {
+		t.Errorf("the release of this repository is %q: %v", release, err)
+	}
+	if _, err := Release(t.TempDir()); err == nil {
+		t.Error("a folder without sources has a release")
+	}
+}
+
 func TestUpdateData(t *testing.T) {
 	dir := t.TempDir()
 	for i, command := range []string{"a", "ab", "a"} {

@@ -55,7 +55,7 @@ func render(dir string) (map[string]string, error) {
 		files[file] = c.svg(all)
 		return fmt.Sprintf("![%s](%s)", c.describe(all), file)
 	}
-	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "count": all.count, "plot": plot}
+	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "count": all.count, "setup": all.setup, "release": all.release, "plot": plot}
 	t, err := template.New("").Funcs(functions).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err
@@ -104,6 +104,7 @@ func replaceHeadlines(page, rows string) (string, error) {
 // published is a line of figures.txt.
 type published struct {
 	command, day string // of the run that measured it
+	setup        string // that run's release and machine
 	name, text   string
 	unit         string
 	value        float64
@@ -112,11 +113,11 @@ type published struct {
 type publication []published
 
 func parseFigures(data string) (all publication, err error) {
-	var command, day string
+	var command, day, setup string
 	for line := range strings.Lines(data) {
 		if title, ok := strings.CutPrefix(line, "# "); ok {
 			command, title, _ = strings.Cut(title, ", ")
-			day, _, _ = strings.Cut(title, ", ")
+			day, setup, _ = strings.Cut(strings.TrimSpace(title), ", ")
 			continue
 		}
 		w := strings.Fields(line)
@@ -126,7 +127,7 @@ func parseFigures(data string) (all publication, err error) {
 		if len(w) != 8 || w[0] != "figure" {
 			return nil, fmt.Errorf("figures.txt: %q is not a figure", strings.TrimSpace(line))
 		}
-		f := published{command: command, day: day, name: w[1], text: w[2], unit: w[3]}
+		f := published{command: command, day: day, setup: setup, name: w[1], text: w[2], unit: w[3]}
 		if f.value, err = strconv.ParseFloat(f.text, 64); err != nil {
 			return nil, fmt.Errorf("figures.txt: %s: %w", f.name, err)
 		}
@@ -141,6 +142,20 @@ func (all publication) find(key string) (published, bool) {
 		return all[i], true
 	}
 	return published{}, false
+}
+
+// setup returns the release and the machine with which a command has measured its figures.
+func (all publication) setup(command string) string {
+	if i := slices.IndexFunc(all, func(f published) bool { return f.command == command }); i >= 0 {
+		return all[i].setup
+	}
+	return notMeasured
+}
+
+// release is like setup, for figures that do not depend on the machine.
+func (all publication) release(command string) string {
+	release, _, _ := strings.Cut(all.setup(command), ", ")
+	return release
 }
 
 // notMeasured stands for a figure that the last run has skipped.

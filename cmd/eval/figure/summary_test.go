@@ -35,6 +35,9 @@ func TestPageNamesItsDataAndNoGoal(t *testing.T) {
 		if !strings.HasPrefix(text, "**Data: real**") && !strings.HasPrefix(text, "**Data: simulated**") {
 			t.Errorf("%s must begin with **Data: real** or **Data: simulated**", title)
 		}
+		if !strings.Contains(text, "release") {
+			t.Errorf("%s must name the release with which it was measured", title)
+		}
 		if strings.Contains(strings.ToLower(text), "goal") {
 			t.Errorf("%s names a goal, which belongs only in the output of cmd/eval", title)
 		}
@@ -50,7 +53,7 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		"measurements.md": "# Measurements\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
 		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 5) + "| own | 1 |\n",
 		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure capacity_by_ramp 999 per_min goal < 1 missed\n\n" +
-			"# service, 2026-01-02, a machine\nfigure capacity_by_ramp 123 per_min goal <= 99.9 missed\n\n" +
+			"# service, 2026-01-02, release 1.2.3, a machine\nfigure capacity_by_ramp 123 per_min goal <= 99.9 missed\n\n" +
 			"# camera, 2026-01-02, a machine\nfigure camera_cards_right_of_all 88.2 %_of_51 goal - - info\n\n" +
 			"# decisions, 2026-01-02, a machine\nfigure honest_accepted 93.3 %_of_30 goal - - info\n" +
 			"figure forgeries_accepted 0.4 %_of_270 goal - - info\n\n" +
@@ -64,7 +67,7 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
-		"measurements.md":     {"| 123.0 a minute", notMeasured + " verifications fail", "\n## Details\n\nkept\n", "1 of 270 crude"},
+		"measurements.md":     {"| 123.0 a minute", "| release 1.2.3, a machine |", notMeasured + " verifications fail", "\n## Details\n\nkept\n", "1 of 270 crude"},
 		"plots/approvals.svg": {"honest customers, 93;", "altered documents, 0.4;"},
 		"plots/recovery.svg":  {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
 		"../../README.md":     {"on two cores | 123.0 |", notMeasured + " %", "45 of 51 card fronts", " |\n| own | 1 |\n"},
