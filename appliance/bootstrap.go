@@ -31,8 +31,6 @@ func (n *Node) bootstrap(ctx context.Context) error {
 			return err
 		case f.Cluster != n.cluster:
 			return fmt.Errorf("%w: the state belongs to cluster %s, but node.json belongs to %s", datadir.ErrData, f.Cluster, n.cluster)
-		case n.Demo && !f.Demo: // node.json was edited
-			return n.notDemoError()
 		}
 		if active := v.Version(); active > command.Version {
 			return fmt.Errorf("%w: the cluster uses version %d of the commands, this program supports up to %d: install %s",

@@ -15,9 +15,17 @@ import (
 // goLiveEvery is how often the leader looks for tenants that have met the conditions. No customer waits for that.
 const goLiveEvery = 5 * time.Second
 
-// checkMode refuses the waiver for specimens in a live cluster. A trial may start without it: it then refuses
-// specimens, but stays a trial.
+// checkMode refuses the flags of a trial that contradict the state. A trial may start without the waiver for specimens: it
+// then refuses them, but stays a trial.
 func (c *Config) checkMode(v *state.View) error {
+	found, err := v.BootstrapRecord()
+	if err != nil {
+		return err
+	}
+	if c.Demo && !found.Demo { // a standby has no node.json yet, and that of a node may have been edited
+		return c.notDemoError()
+	}
+
 	if !c.AcceptSpecimens || !v.HasSafeDefaults() || v.IsTrial() {
 		return nil
 	}
