@@ -198,10 +198,13 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 		if hasGoneLive, err = v.HasAnyGoneLive(); err != nil {
 			return err
 		}
-		if hasGoneLive {
+		if hasTwoAdministrators, err = v.HasTwoPlatformAdmins(); err != nil || hasTwoAdministrators {
+			return err
+		}
+		isLeftAlone, err := hasLostAdministrator(v)
+		if hasGoneLive || isLeftAlone {
 			appoint = replaceAdministrator
 		}
-		hasTwoAdministrators, err = v.HasTwoPlatformAdmins()
 		return err
 	}); err != nil {
 		return nil, err
@@ -229,6 +232,25 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 	all.add(AdministratorsCondition, administratorsTitle,
 		failIf(!hasTwoAdministrators, "the cluster has only one administrator", fix(appoint+" --role platform_admin")))
 	return all, nil
+}
+
+// hasLostAdministrator reports whether the tenant that runs the cluster has had two administrators, and has only one now.
+func hasLostAdministrator(v *state.View) (bool, error) {
+	tenants, err := v.Tenants()
+	if err != nil {
+		return false, err
+	}
+	for _, t := range tenants {
+		isPlatform, err := v.IsPlatformTenant(t.Id)
+		if err != nil {
+			return false, err
+		}
+		if isPlatform {
+			hasTwo, err := v.HasTwoHolders(t.Id, state.TenantAdmin)
+			return state.HasHadColleagues(t) && !hasTwo, err
+		}
+	}
+	return false, nil
 }
 
 func isSilent(m membership.MemberStatus) bool { return m.Report.Setup == nil || m.Report.Starting }
