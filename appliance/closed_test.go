@@ -139,7 +139,7 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "approveBackupChange", "rejectBackupChange", "resendAudit", "setClientLimits", "setUserBranch": // need a proposal, a sink or an operator
 			continue
-		case "approveProposal", "rejectProposal": // need a proposal; they send the command of another route
+		case "approveProposal", "rejectProposal", "approveRetention", "withdrawRetention": // a trial has no proposals: see startWithProposals
 			continue
 		case "continueAfterRollback": // it needs a rollback: TestRolledBackNodeStopsUntilItContinues
 			continue
@@ -157,8 +157,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
-		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",
-			"undoRetention", "withdrawRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
+		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings",
+			"undoRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
 			continue // each depends on an earlier action; see TestEveryActIsInTheLog
 		}
 		if r.Audit != "" && !appliancetest.ChangesModels(r) {
@@ -418,18 +418,7 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 		failWrites(t, filepath.Join(h.Data, "raft", "log"))
 		// A second rotation is refused before anything is written.
 		h.assertExitsOrRefuses(t, "full", except(auditedRoutes(), "unsealNode", "rotateAuditKey"))
-		why := h.RestartAfterFailure(t, func() {
-			// This process keeps the vote file locked, so continue from a copy of the files, as a new process
-			// would find them.
-			left := filepath.Join(t.TempDir(), "left")
-			copyPath(t, h.Data, left)
-			require.NoError(t, os.RemoveAll(h.Data))
-			copyPath(t, left, h.Data)
-		})
-		if exitcode.Of(why) != exitcode.Full {
-			t.Errorf("the node ended with %v", why)
-		}
-		h.waitUntilReady(t)
+		h.restartAfterFullDisk(t)
 		h.assertNotAudited(t, "full")
 		after := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["filled"], nil).Want(t, 200)
 		assert.Equal(t, before.Text(t, "evidence"), after.Text(t, "evidence"), "evidence")
@@ -439,6 +428,23 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 	if !t.Failed() {
 		h.assertAllSucceed(t)
 	}
+}
+
+// restartAfterFullDisk starts a node again that failWrites has made exit.
+func (h *populatedNode) restartAfterFullDisk(t *testing.T) {
+	t.Helper()
+	why := h.RestartAfterFailure(t, func() {
+		// This process keeps the vote file locked, so continue from a copy of the files, as a new process
+		// would find them.
+		left := filepath.Join(t.TempDir(), "left")
+		copyPath(t, h.Data, left)
+		require.NoError(t, os.RemoveAll(h.Data))
+		copyPath(t, left, h.Data)
+	})
+	if exitcode.Of(why) != exitcode.Full {
+		t.Errorf("the node ended with %v", why)
+	}
+	h.waitUntilReady(t)
 }
 
 // failWrites makes every write to a folder's open files fail, as on a full disk.

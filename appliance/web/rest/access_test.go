@@ -2,6 +2,7 @@ package rest_test
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,8 +12,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/audit"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -230,18 +233,28 @@ func TestSealed(t *testing.T) {
 	a.Want(t, 200)
 }
 
-// Every route with an action in the table audits it, with the caller, route and request.
+// approveNewest approves the proposal that was made last.
+func approveNewest(t *testing.T, c *appliancetest.Client, request string) *appliancetest.Response {
+	t.Helper()
+	var waiting api.PendingApprovals
+	c.Do(t, "GET", "/v1/approvals", nil).Want(t, 200).JSON(t, &waiting)
+	require.NotEmpty(t, waiting.Approvals, "the proposals for %s", request)
+	return c.Do(t, "PUT", "/v1/approvals/"+waiting.Approvals[len(waiting.Approvals)-1].Id, nil, "X-Request-Id: "+request).Want(t, 200)
+}
+
+// Every route with an action in the table audits it, with the caller, route and request. If the act takes two people, the log
+// has the first one's proposal, and the act with the second one's request.
 func TestEveryActIsInTheLog(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Port(), appliancetest.Trial()) // so that one person can do every act
-	all := n.Home.NewKey(t, access.Roles()...)
+	n := appliancetest.Start(t, appliancetest.Port())
+	all, second := n.Home.NewKey(t, access.Roles()...), n.Home.NewKey(t, access.Roles()...)
 	have := appliancetest.UnknownIDs()
-	have["mode"] = "trial"
 	have["client"], have["tenant"] = n.Home.NewKey(t, access.Monitor).ID, n.Home.ID
 	have["member"] = all.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
-	type act struct{ log, action, route string }
+	type act struct{ action, route, actor string }
 	want := map[string]act{}
+	age := 16 // so that each proposal is a change
 	for _, r := range appliancetest.Routes() {
 		if r.Audit == "" || appliancetest.ChangesModels(r) {
 			continue
@@ -251,8 +264,12 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "approveBackupChange", "rejectBackupChange": // they need a proposal: TestBackupNeedsFourEyes
 			continue
-		case "approveProposal", "rejectProposal", "approveRetention", "withdrawRetention": // likewise: TestOneCallSettlesEveryKind
-			continue
+		case "approveProposal", "rejectProposal":
+			proposed := second.Do(t, "POST", "/v1/settings", document(fmt.Sprintf("format: 1\nminimum_age: %d\n", age)))
+			age++
+			have["approval"] = proposed.Refused(t, "awaits-approval").Text(t, "proposal")
+		case "approveRetention": // of another person
+			second.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)).Want(t, 200)
 		case "acknowledgeAlarm": // it needs an alarm: TestAcknowledgeEmergencyAccess
 			continue
 		case "resendAudit": // it needs a syslog sink
@@ -296,6 +313,9 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			have["held"] = have["subject"]
 		}
 		all.Prepare(t, r, have["case"])
+		if r.Operation == "setScreeningElsewhere" { // what has just been proposed
+			approveNewest(t, second, "prepared")
+		}
 		if strings.HasPrefix(r.Path, "/v1/lists/") {
 			have["list"], have["version"] = strings.ToLower(r.Operation), all.PrepareList(t, r)
 		}
@@ -304,15 +324,23 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			linked := all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
 			path = strings.Replace(path, have["session"], linked, 1)
 		}
-		if r.Operation == "detachSession" { // in a trial, that deletes the session at once
-			p := appliancetest.Evidence(t)
-			other := all.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "detached", p.Document, p.Selfie))
-			path = strings.Replace(path, have["session"], other.Want(t, 200).Text(t, "id"), 1)
-		}
 		if r.Operation == "submitSession" {
 			all.Put(t, have["session"], "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 		}
 		a := all.Do(t, r.Method, path, body, append(headers, "X-Request-Id: "+r.Operation+"-1")...)
+		done := act{string(r.Audit), r.Method + " " + r.Path, all.ID}
+		if a.Status == http.StatusConflict && a.Text(t, "proposal") != "" {
+			a = approveNewest(t, second, r.Operation+"-2")
+			if r.Operation == "changeBackupSecret" { // its proposer repeats it
+				a = all.Do(t, r.Method, path, body, append(headers, "X-Request-Id: "+r.Operation+"-1")...)
+			} else {
+				want[r.Operation+"-2"] = act{done.action, "PUT /v1/approvals/{approval}", second.ID}
+				done.action = string(audit.ConfigPropose)
+				if strings.HasPrefix(r.Path, "/v1/rules") {
+					done.action = string(audit.RulesPropose)
+				}
+			}
+		}
 		require.Less(t, a.Status, 300, "%s: Status: %s", r.Operation, a.Body)
 		switch r.Operation {
 		case "addSlot":
@@ -322,11 +350,15 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		case "addAttachment":
 			have["attachment"] = a.Text(t, "id")
 		case "addWebhook":
-			have["webhook"] = a.Text(t, "id")
+			var added api.Webhooks
+			all.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &added)
+			have["webhook"] = added.Webhooks[0].Id
 		case "claimNextCase":
 			have["case"] = a.Text(t, "id")
 		case "inviteUser":
-			have["user"] = a.Text(t, "id")
+			var invited api.Users
+			all.Do(t, "GET", "/v1/users", nil).Want(t, 200).JSON(t, &invited)
+			have["user"] = invited.Users[0].Id
 		case "createSession":
 			have["session"], have["subject"] = a.Text(t, "id"), a.Text(t, "subject")
 		case "submitSession":
@@ -334,11 +366,11 @@ func TestEveryActIsInTheLog(t *testing.T) {
 				t.Errorf("the session is %s: %s", got, a.Body)
 			}
 		}
-		want[r.Operation+"-1"] = act{"", string(r.Audit), r.Method + " " + r.Path}
+		want[r.Operation+"-1"] = done
 	}
 	system, own := n.Home.Admin.Leaves(t, "system"), n.Home.Leaves(t)
 	for _, l := range slices.Concat(system, own) {
-		if w := want[l.Req.RequestID]; w.action == l.Action && w.route == l.Req.Route && l.Actor["id"] == all.ID && l.Actor["authn"] == "key" {
+		if w := want[l.Req.RequestID]; w.action == l.Action && w.route == l.Req.Route && l.Actor["id"] == w.actor && l.Actor["authn"] == "key" {
 			delete(want, l.Req.RequestID)
 		}
 	}
