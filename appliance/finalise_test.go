@@ -1,6 +1,7 @@
 package appliance_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -66,6 +67,16 @@ func TestExistingClusterGoesLiveWithTwoAdministrators(t *testing.T) {
 	assert.NotNil(t, checkGoLive(t, root).LiveSince, "LiveSince")
 	a := branch.VerifyKind(t, "reauthentication", "1", append(appliancetest.Evidence(t).Selfie, 0))
 	assert.Equal(t, branch.ID, branch.Decided(t, a).Text(t, "decision.assurance.vouched_by"))
+}
+
+func TestPreviewFindsAKeyThatAlsoServesRemoteChannels(t *testing.T) {
+	n := startBeforeFinalising(t)
+	gateway := n.Home.NewKey(t, access.Operator)
+	verifyExpectingRules(t, gateway, appliancetest.Request("1"), appliancetest.Evidence(t).Document)
+	remote := strings.Replace(appliancetest.Request("2"), `"branch"`, `"app"`, 1)
+	gateway.Do(t, "POST", "/v1/sessions", appliancetest.JSON(remote)).Want(t, 201)
+
+	assert.Equal(t, []api.KeyPreview{{Client: gateway.ID, Name: "test", Claimed: 1, Remote: 1}}, previewFinalising(t, n).Tenants[0].Keys)
 }
 
 func TestOnlyAClusterWithSpecimensBecomesATrial(t *testing.T) {

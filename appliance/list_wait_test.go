@@ -1,16 +1,47 @@
 package appliance_test
 
 import (
+	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/offline"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
+
+// stoppedApprovals returns the text of the problem approvals_stopped as the caller sees it, or "".
+func stoppedApprovals(t *testing.T, c *appliancetest.Client) string {
+	t.Helper()
+	var status api.Status
+	c.Do(t, "GET", "/v1/status", nil).Want(t, 200).JSON(t, &status)
+	problems := opt.Value(status.Problems)
+	if i := slices.IndexFunc(problems, func(p api.HealthProblem) bool { return p.Kind == "approvals_stopped" }); i >= 0 {
+		return problems[i].Cause
+	}
+	return ""
+}
+
+// goLiveWithoutAList records that a tenant has gone live, on a node that waives the conditions.
+func goLiveWithoutAList(t *testing.T, n *appliancetest.Node, tenant string) {
+	t.Helper()
+	c := access.Caller{Tenant: tenant}
+	event := proposal.Event(c, audit.TenantLive, "tenant", tenant)
+	_, err := n.Appliance().Records().Propose(t.Context(), c, command.Type_GO_LIVE, &command.GoLive{}, nil, event)
+	require.NoError(t, err)
+}
 
 func TestSessionWaitsUntilTwoWaiveTheLists(t *testing.T) {
 	testtier.Sequential(t)
@@ -42,4 +73,49 @@ func TestSessionWaitsUntilTwoWaiveTheLists(t *testing.T) {
 	assert.Equal(t, "approved", decided.Text(t, "state"), "state under the waiver")
 
 	assert.Equal(t, "true", officer.Do(t, "DELETE", "/v1/list-waiver", nil).Want(t, 200).Text(t, "approvals_stopped"), "after the waiver")
+}
+
+func TestAlarmWhileApprovalsAreStopped(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	bank, other := n.Tenant(t), n.Tenant(t)
+	officer := bank.Key(t, access.Compliance)
+	goLiveWithoutAList(t, n, bank.ID)
+
+	assert.Contains(t, stoppedApprovals(t, bank.Admin), "sessions waiting: 0", "what the tenant sees")
+	testwait.For(t, "the node's alarm", func() bool { return stoppedApprovals(t, n.Home.Admin) != "" })
+	assert.Contains(t, stoppedApprovals(t, n.Home.Admin), bank.ID, "what the cluster's administrators see")
+	assert.Empty(t, stoppedApprovals(t, other.Admin), "what another tenant sees")
+
+	activateOwnList(t, officer, "own", "sanctions")
+	assert.Empty(t, stoppedApprovals(t, bank.Admin), "what the tenant sees with a list")
+	testwait.For(t, "the end of the node's alarm", func() bool { return stoppedApprovals(t, n.Home.Admin) == "" })
+}
+
+func TestWaitingSessionOutlastsItsLeaderAndItsCluster(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
+	t.Parallel()
+	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
+	first := c.Nodes[0]
+	teller, officer := first.Home.Key(t, access.Operator), first.Home.Key(t, access.Compliance)
+	source := enableBackup(t, first, t.TempDir(), t.TempDir())
+	goLiveWithoutAList(t, first, first.Home.ID)
+	session := "/v1/sessions/" + teller.Filled(t)
+	waiting := teller.Decided(t, teller.Do(t, "POST", session+"/submit?wait=30s", nil))
+	require.Contains(t, string(waiting.Body), "screening.awaits_list", "the reason")
+	first.Home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
+	data := filepath.Join(t.TempDir(), "restored")
+	_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: source, Data: data, Copy: true}, time.Now())
+	require.NoError(t, err)
+	stateWithAList := func(n *appliancetest.Node) string {
+		activateOwnList(t, n.At(officer), "own", "sanctions")
+		return n.At(teller).Do(t, "GET", session+"?wait=30s&until=final", nil).Want(t, 200).Text(t, "state")
+	}
+
+	c.Stop(t, c.Leader(t))
+	assert.Equal(t, "approved", stateWithAList(c.Leader(t)), "the state under the next leader")
+
+	restored := appliancetest.Open(t, appliancetest.Config(func(c *appliance.Config) { c.Data = data }))
+	assert.Equal(t, "approved", stateWithAList(restored), "the state in a restored cluster")
 }

@@ -1,6 +1,8 @@
 package appliance_test
 
 import (
+	"bytes"
+	"context"
 	"crypto/rand"
 	"os"
 	"path/filepath"
@@ -17,6 +19,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/auditlog/auditor"
+	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/trust"
 	"gatehouse/store/id"
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
@@ -73,6 +78,20 @@ func activateOwnList(t *testing.T, officer *appliancetest.Client, name, category
 	officer.Do(t, "POST", "/v1/lists/"+name+"/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 }
 
+const trialNote = "this is the log of a trial: none of its verifications is a real one"
+
+// verifyOwnBundle exports the tenant's log, and verifies it as an auditor does.
+func verifyOwnBundle(t *testing.T, c *appliancetest.Client) *auditor.Outcome {
+	t.Helper()
+	file := c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200).Body
+	policy, err := trust.ParsePolicy(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
+	require.NoError(t, err)
+	out, err := auditor.Verify(t.Context(), bytes.NewReader(file), auditor.Options{Options: bundle.Options{Policy: policy, Now: time.Now()}})
+	require.NoError(t, err)
+	require.True(t, out.Good, "the verdict: %v", out.Finding)
+	return out
+}
+
 func TestLiveTenantTakesNobodyUntilTheConditionsAreMet(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
@@ -113,6 +132,7 @@ func TestLiveTenantTakesNobodyUntilTheConditionsAreMet(t *testing.T) {
 	assert.True(t, list.Ready, "one server is ready")
 	assert.NotNil(t, list.LiveSince, "LiveSince")
 	create(stranger).Refused(t, "not-live")
+	assert.NotContains(t, verifyOwnBundle(t, n.Home.Key(t, access.Auditor)).Notes, trialNote, "what the auditor is told")
 }
 
 func TestLiveClusterKeepsItsMode(t *testing.T) {
@@ -164,6 +184,7 @@ func TestTrialStaysOneAndSaysSo(t *testing.T) {
 	for _, leaf := range n.Home.Leaves(t) {
 		assert.Equal(t, true, leaf.Data["trial"], "the mark of %s", leaf.Action)
 	}
+	assert.Contains(t, verifyOwnBundle(t, n.Home.Key(t, access.Auditor)).Notes, trialNote, "what the auditor is told")
 	page, err := teller.Send(n.Anonymous().Request(t, "GET", "/console/sign-in", nil))
 	require.NoError(t, err)
 	assert.Contains(t, string(page.Body), `id="trial"`)
@@ -172,4 +193,56 @@ func TestTrialStaysOneAndSaysSo(t *testing.T) {
 	moved := id.New(id.Tenant, time.Now(), rand.Reader)
 	refusal := n.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+moved, appliancetest.EmptyExport(t, moved))
 	assert.Contains(t, refusal.Text(t, "detail"), "this cluster is a trial")
+}
+
+// A standby that took the flags would refuse them only once it is promoted, in the middle of a disaster.
+func TestStandbyOfALiveClusterRefusesTheFlagsOfATrial(t *testing.T) {
+	testtier.Sequential(t)
+	t.Parallel()
+	n, _ := startWithApprovers(t)
+	standby := startStandby(t, n)
+	_, err := standby.stop()
+	require.NoError(t, err)
+
+	for refusal, setFlag := range map[string]func(*appliance.Config){
+		"belongs to a live cluster": func(c *appliance.Config) { c.AcceptSpecimens = true },
+		"was not created as a demo": func(c *appliance.Config) { c.Demo = true },
+	} {
+		config := standby.config
+		setFlag(&config)
+		ctx, stop := context.WithCancel(t.Context())
+		_, err := appliance.RunStandby(ctx, config, func(string) { stop() })
+		stop()
+		assert.ErrorContains(t, err, refusal)
+	}
+}
+
+func TestReadyNamesEmergencyAccessOnceOneAdministratorIsLeft(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	bank := n.Tenant(t)
+	nextStep := func(c *appliancetest.Client) string {
+		for _, item := range checkGoLive(t, c).Items {
+			if item.Name == "second_administrator" && !item.Ok {
+				return *item.Fix
+			}
+		}
+		return ""
+	}
+	appoint := func(tenant *appliancetest.Tenant, roles ...access.Role) *appliancetest.Client {
+		t.Helper()
+		assert.Regexp(t, "^gatehouse client create", nextStep(tenant.Admin), "the step of a first administrator")
+		second := tenant.NewKey(t, roles...)
+		assert.Empty(t, nextStep(tenant.Admin), "the step of two administrators")
+		return second
+	}
+	revoke := func(tenant *appliancetest.Tenant, second *appliancetest.Client) {
+		t.Helper()
+		tenant.Admin.Do(t, "DELETE", "/v1/clients/"+second.ID, nil).Want(t, 200)
+		assert.Regexp(t, "^gatehouse emergency-access", nextStep(tenant.Admin), "the step of the one who is left")
+	}
+
+	ofCluster := appoint(n.Home, access.PlatformAdmin, access.TenantAdmin)
+	revoke(bank, appoint(bank, access.TenantAdmin))
+	revoke(n.Home, ofCluster)
 }

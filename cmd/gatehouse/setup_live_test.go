@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -97,6 +98,25 @@ func TestSetupLiveRefusesAKeyFileOnTheDatasDisk(t *testing.T) {
 
 	g.medium = other
 	assert.Contains(t, g.setUp(t, "screens_elsewhere: true\n").stderr, "must now confirm", "the last step, with a better path")
+}
+
+func TestSetupLiveRefusesAnOutdatedList(t *testing.T) {
+	t.Parallel()
+	g := startGuidedNode(t, process.SpecimenWaiver)
+	list := filepath.Join(g.dir, "consolidated.xml")
+	setUpWithListOf := func(published time.Time) commandResult {
+		text := fmt.Sprintf(`<CONSOLIDATED_LIST dateGenerated=%q><INDIVIDUALS><INDIVIDUAL><DATAID>1</DATAID><FIRST_NAME>ZACHARIAS</FIRST_NAME>
+<REFERENCE_NUMBER>XXi.001</REFERENCE_NUMBER></INDIVIDUAL></INDIVIDUALS><ENTITIES></ENTITIES></CONSOLIDATED_LIST>`, published.UTC().Format(time.RFC3339))
+		require.NoError(t, os.WriteFile(list, []byte(text), 0o600))
+		return g.setUp(t, fmt.Sprintf("sanctions_list: [%s]\n", list))
+	}
+
+	refused := setUpWithListOf(time.Now().AddDate(-1, 0, 0))
+	require.Equal(t, cli.ExitRefused, refused.code, "exit code with last year's list: %+v", refused)
+	assert.Contains(t, refused.stderr, "download the publisher's latest files")
+
+	done := setUpWithListOf(time.Now().Add(-time.Hour))
+	assert.Zero(t, done.code, "exit code with today's list: %+v", done)
 }
 
 func TestSetupLiveChecksThePeriodsFirst(t *testing.T) {

@@ -209,3 +209,28 @@ func TestBacklogIsResumedInPortions(t *testing.T) {
 	b.ResumeWaiting()
 	assert.Equal(t, 1, gateOf(t, b).Waiting, "sessions that wait once the oldest is decided")
 }
+
+func TestWaitingSessionIsDecidedAfterARestore(t *testing.T) {
+	for name, isResumed := range map[string]bool{"while it waited": false, "during its new verification": true} {
+		t.Run("to a time "+name, func(t *testing.T) {
+			b := liveBank(t)
+			s := waitingSession(t, b, "K-1", emeka)
+			b.ActivateList(sanctionedStranger)
+			if isResumed {
+				b.ResumeWaiting()
+			}
+			backup := b.Cluster.Backup()
+			b.ResumeWaiting()
+			b.Work(s)
+
+			b.Cluster.Restore(backup)
+			b.Restart()
+			require.NotEqual(t, state.Approved, b.State(s), "state in the backup")
+			b.ResumeWaiting()
+			b.Work(s)
+			assert.Equal(t, state.Approved, b.State(s), "state")
+			assert.Zero(t, gateOf(t, b).Waiting, "waiting sessions")
+			assertConsistent(t, b)
+		})
+	}
+}

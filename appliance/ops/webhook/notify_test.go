@@ -81,6 +81,23 @@ func TestBody(t *testing.T) {
 	assert.Equal(t, `,"data":{"session":"ses_1","state":"failed","kind":"identity"}}`, after, "after")
 }
 
+func TestEveryMessageOfATrialSaysSo(t *testing.T) {
+	w := foundAs(t, true)
+	r := receive(t, ok)
+	n := w.notifier()
+	h := w.add(n, r.URL)
+	run(t, n)
+	w.session("ses_1")
+	w.settled(h)
+	_, err := n.Test(t.Context(), admin(), h.Id, nil)
+	require.NoError(t, err)
+
+	require.Len(t, r.all(), 4, "three events and the test")
+	for _, message := range r.all() {
+		assert.Contains(t, string(message.body), `"test":true,"trial":true`, message.Type)
+	}
+}
+
 func TestBodyHasTheChipsAssurance(t *testing.T) {
 	w := found(t)
 	r := receive(t, ok)

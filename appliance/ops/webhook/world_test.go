@@ -94,6 +94,11 @@ func sum(s string) []byte {
 
 func found(t testing.TB) *world {
 	t.Helper()
+	return foundAs(t, false)
+}
+
+func foundAs(t testing.TB, isTrial bool) *world {
+	t.Helper()
 	w, dir := &world{t: t}, t.TempDir()
 	var err error
 	w.keys, err = keys.Create(dir, "clu_a", rand.Reader, func(s *keys.Store) error {
@@ -104,7 +109,7 @@ func found(t testing.TB) *world {
 	w.s, err = state.Open(filepath.Join(dir, "state.db"), true)
 	must(t, err)
 	t.Cleanup(func() { w.s.Close() })
-	w.do(command.Type_FOUND, audit.ClusterFound, &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: command.Version})
+	w.do(command.Type_FOUND, audit.ClusterFound, &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: command.Version, Trial: isTrial})
 	key, err := w.keys.NewTenant(bank)
 	must(t, err)
 	w.do(command.Type_SETUP, audit.SetupComplete,
