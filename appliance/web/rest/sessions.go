@@ -5,13 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
-	"mime"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -19,11 +14,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/session"
-	"gatehouse/cluster/replica"
-	"gatehouse/engine/picture/format"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -46,83 +38,6 @@ func (s *Server) createSession(r *request, in api.SessionRequest) (*api.Session,
 	}
 	r.w.Header().Set("Location", "/v1/sessions/"+made.Id)
 	return new(sessionResponse(made, s.responseOptionsFor(r))), nil
-}
-
-// ParseSessionRequest validates and converts a request for a new session.
-func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request, error) {
-	out := session.Request{Kind: string(in.Kind), Subject: opt.Value(in.Subject), Batch: opt.Value(in.Priority) == api.SessionPriorityBatch}
-	bad := func(field, format string, args ...any) (session.Request, error) {
-		return out, problem.New(problem.BadValue, format, args...).WithField(field)
-	}
-	if err := checkKind(in); err != nil {
-		return out, err
-	}
-	switch {
-	case in.Priority != nil && !in.Priority.Valid():
-		return bad("priority", "priority must be interactive or batch")
-	case in.Consent == api.Consent{} && in.Capture == nil:
-		return out, problem.New(problem.BadValue, "consent is missing").WithField("consent").
-			WithAdvice("send the consent, or ask for a capture link, on whose page the customer consents")
-	case in.Consent != api.Consent{}:
-		var err error
-		if out.Consent, err = parseConsent(in.Consent, "consent.", now); err != nil {
-			return out, err
-		}
-	}
-	out.Attended = opt.Value(in.Attended)
-	if in.SubjectRef != nil {
-		if n := utf8.RuneCountInString(*in.SubjectRef); n == 0 || n > 256 {
-			return bad("subject_ref", "subject_ref must have 1 to 256 characters")
-		}
-		out.Reference = *in.SubjectRef
-	}
-	if in.Metadata != nil {
-		if len(*in.Metadata) > state.MaxMetadata {
-			return bad("metadata", "metadata has %d pairs; at most %d are possible", len(*in.Metadata), state.MaxMetadata)
-		}
-		for key, value := range *in.Metadata {
-			if err := checkMetadata(key, value); err != nil {
-				return out, err
-			}
-		}
-		out.Metadata = *in.Metadata
-	}
-	if e := in.Expected; e != nil {
-		if e.Name == nil && e.BirthDate == nil {
-			return bad("expected", "expected needs name, birth_date or both")
-		}
-		if e.Name != nil {
-			if err := measurement.CheckExpectedName(*e.Name); err != nil {
-				return bad("expected.name", "%v", err)
-			}
-			out.Expected.Name = *e.Name
-		}
-		if e.BirthDate != nil {
-			if err := measurement.CheckExpectedBirth(*e.BirthDate, now); err != nil {
-				return bad("expected.birth_date", "%v", err)
-			}
-			out.Expected.Birth = *e.BirthDate
-		}
-	}
-	return out, nil
-}
-
-// parseConsent validates and converts a consent. prefix precedes the names of its fields in a problem.
-func parseConsent(in api.Consent, prefix string, now time.Time) (*command.Consent, error) {
-	bad := func(field, detail string) (*command.Consent, error) {
-		return nil, problem.New(problem.BadValue, "%s", detail).WithField(prefix + field)
-	}
-	switch {
-	case !policy.IsConsentVersion(in.TextVersion):
-		return bad("text_version", "text_version must have 1 to 64 characters: letters, digits, '.', '_' or '-'")
-	case !in.Channel.Valid():
-		return bad("channel", "channel must be branch, web, app, phone or paper")
-	case in.GivenAt.After(now.Add(5 * time.Minute)):
-		return bad("given_at", "given_at is in the future")
-	case in.GivenAt.Year() < 2000:
-		return bad("given_at", "given_at is too far in the past")
-	}
-	return &command.Consent{TextVersion: in.TextVersion, GivenAtNs: in.GivenAt.UnixNano(), Channel: string(in.Channel)}, nil
 }
 
 func (s *Server) listSessions(r *request, params api.ListSessionsParams) (*api.Sessions, error) {
@@ -192,61 +107,6 @@ func (r *request) sessionETag(x *session.Session, said responseOptions) (string,
 	b, err := r.encode(new(sessionResponse(x, said)))
 	sum := sha256.Sum256(append(b, said.Tag...))
 	return fmt.Sprintf(`W/"%x"`, sum[:8]), err
-}
-
-func (s *Server) putEvidence(r *request, id string, slot api.Slot, params api.PutEvidenceParams) (*api.Evidence, error) {
-	if slot == state.SlotChip {
-		return nil, problem.New(problem.BadValue, "chip data is not a picture").WithField("slot").WithAdvice("send it to PUT /v1/sessions/{session}/chip")
-	}
-	if !slot.Valid() {
-		return nil, problem.New(problem.BadValue, "unknown slot %.40q", slot).WithField("slot")
-	}
-	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if kind == "application/octet-stream" {
-		kind = "" // detect the type from the content
-	} else if err != nil || !format.IsSupported(kind) {
-		return nil, problem.New(problem.BadMediaType, "evidence must be %s", format.JoinAlternatives(format.MediaTypes())).WithField("Content-Type")
-	}
-	sum, err := parseDigest(params.Digest)
-	if err != nil {
-		return nil, err
-	}
-	if most := state.LookupSlot(string(slot)).MaxBytes; r.ContentLength > most {
-		return nil, problem.New(problem.TooLarge, "the picture is too large").WithField("Content-Length").WithLimit(strconv.FormatInt(most, 10) + " bytes")
-	}
-	e, err := s.Sessions.Put(r.ctx, r.who, session.Upload{Session: id, Slot: string(slot), Type: kind, Digest: sum, Body: r.Body})
-	if err != nil {
-		return nil, err
-	}
-	out := evidenceResponse(e)
-	if again := s.Sessions.WantedRetakeOf(r.who.Tenant, id, e); again != nil {
-		out.Retake = opt.Of(retakeResponse(*again, s.responseOptionsFor(r)))
-	}
-	return &out, nil
-}
-
-func (s *Server) getEvidence(r *request, id string, slot api.Slot, params api.GetEvidenceParams) error {
-	which, err := selectEvidence(string(slot), params.Evidence)
-	if err != nil {
-		return err
-	}
-	e, data, err := s.Sessions.Evidence(r.ctx, r.who, id, which)
-	if err != nil {
-		return err
-	}
-	s.sendEvidence(r.w, r.who, e.Class, data)
-	return nil
-}
-
-// selectEvidence returns the ID that the request names, or else the slot.
-func selectEvidence(slot string, id *string) (string, error) {
-	if id == nil {
-		return slot, nil
-	}
-	if !strings.HasPrefix(*id, "evd_") {
-		return "", problem.New(problem.BadValue, "evidence must be the id of a piece of evidence").WithField("evidence")
-	}
-	return *id, nil
 }
 
 func (s *Server) attendSession(r *request, id string) (*api.Session, error) {
@@ -460,25 +320,6 @@ func proofOf(x *session.Session) *string {
 	return opt.Of(x.Decision.Assurance.Proof)
 }
 
-// checkKind checks that a request has the fields that its kind needs, and none that it cannot use.
-func checkKind(in api.SessionRequest) error {
-	bad := func(field, text string) error { return problem.New(problem.BadValue, "%s", text).WithField(field) }
-	switch reauthenticates := in.Kind == api.SessionKindReauthentication; {
-	case !in.Kind.Valid():
-		return bad("kind", "kind must be identity, reauthentication or document")
-	case !reauthenticates && in.Subject != nil:
-		return bad("subject", "subject is only for the kind reauthentication; use subject_ref")
-	case !reauthenticates:
-	case (in.Subject == nil) == (in.SubjectRef == nil):
-		return bad("subject_ref", "a re-authentication must name the customer, by either subject_ref or subject")
-	case in.Subject != nil && id.Check(id.Subject, *in.Subject) != nil:
-		return bad("subject", "subject must be the id of a subject")
-	case in.Expected != nil:
-		return bad("expected", "a re-authentication has no document to compare with an expected identity")
-	}
-	return nil
-}
-
 func (s *Server) cancelSession(r *request, id string) (*api.Session, error) {
 	ended, err := s.Sessions.Cancel(r.ctx, r.who, id)
 	if err != nil {
@@ -492,16 +333,4 @@ func (s *Server) unlockSubject(r *request, id string) (*api.Unlocked, error) {
 		return nil, err
 	}
 	return &api.Unlocked{Subject: id}, nil
-}
-
-// sendEvidence writes the response and closes data.
-func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, mediaType string, data *replica.Reader) {
-	defer data.Close()
-	w.Header().Set("Content-Type", mediaType)
-	w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
-	w.WriteHeader(http.StatusOK)
-	if _, err := io.Copy(w, data); err != nil {
-		s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
-		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
-	}
 }
