@@ -142,7 +142,7 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 	case "activateList", "undoList":
 		body = JSON(map[string]string{"version": have["version"]})
 	case "judgeHit":
-		body = JSON(`{"list":"watch","entry":"w-1","judgement":"other","rationale":"somebody else"}`)
+		body = JSON(`{"list":"watch","entry":"w-1","judgement":"other","rationale":"another person"}`)
 	case "changeCustomerImport":
 		digest := fmt.Sprintf("%x", sha256.Sum256([]byte(rand.Text())))
 		body = JSON(map[string]any{"step": "propose", "files": map[string]any{"rows": 1, "pictures": 0, "digest": digest, "file_sha256": digest}})

@@ -21,7 +21,7 @@ var (
 	emekaEntry      = banktest.Entry("w-1", emeka, "")
 	emekaSanctioned = banktest.Entry("w-1", emeka, "sanctions")
 
-	falsePositive = review.Judgement{List: banktest.List, Entry: "w-1", Judgement: "false_positive", Rationale: "somebody else"}
+	falsePositive = review.Judgement{List: banktest.List, Entry: "w-1", Judgement: "false_positive", Rationale: "another person"}
 )
 
 func screeningResult(t *testing.T, b *banktest.Bank, s *session.Session) *screening.Result {

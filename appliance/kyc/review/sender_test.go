@@ -68,7 +68,7 @@ func TestSenderHasNoVoteThroughAJoinedCase(t *testing.T) {
 	own := onboardAs(b, b.Officer, banktest.Emeka)
 	require.Equal(t, first.Case, own.Case, "the case that decides the officer's own session")
 
-	cleared := review.Judgement{List: banktest.List, Entry: "1", Judgement: "false_positive", Rationale: "somebody else"}
+	cleared := review.Judgement{List: banktest.List, Entry: "1", Judgement: "false_positive", Rationale: "another person"}
 	_, err := b.Reviews.Judge(t.Context(), b.Officer, b.Claim(b.Officer, first), cleared, nil)
 	kyctest.WantProblem(t, err, problem.SecondPerson)
 

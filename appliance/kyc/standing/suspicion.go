@@ -74,7 +74,8 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 		m.Replayed = true
 		m.FollowsAttack = c.hasOtherSelfie()
 	}
-	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
+	hasPassedAsLive := c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson)
+	m.Live = !m.Replayed && hasPassedAsLive
 	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
 	if !m.Live && !m.Replayed && hasUsableFace {
 		m.Live = c.failed(ruleset.PossibleFace) // a replay would show the document's holder
@@ -91,7 +92,9 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 // hasOtherSelfie reports whether the last selfie is not the attack that the session has seen, although it may be doubtful.
 func (c checks) hasOtherSelfie() bool {
 	live, limit := c.signal(ruleset.Liveness), c.signal(ruleset.NoAttack).Threshold
-	return c.passed(ruleset.Liveness) || (c.failed(ruleset.Liveness) && live.Value != nil && limit != nil && *live.Value >= *limit)
+	isAboveAttack := live.Value != nil && limit != nil && *live.Value >= *limit
+	isOnlyDoubtful := c.failed(ruleset.Liveness) && isAboveAttack
+	return c.passed(ruleset.Liveness) || isOnlyDoubtful
 }
 
 // lacksUsableSelfie reports whether a verification has no selfie that shows who has come.

@@ -36,7 +36,7 @@ func TestHitEntryIsErasedWithThePerson(t *testing.T) {
 	}
 	of := officer.Do(t, "GET", "/v1/sessions/"+verify().Text(t, "id"), nil).Text(t, "case")
 	postToCase(t, officer, of, "claim", nil).Want(t, 200)
-	postToCase(t, officer, of, "hits", map[string]string{"list": "watch", "entry": entry, "judgement": "other", "rationale": "somebody else"}).Want(t, 200)
+	postToCase(t, officer, of, "hits", map[string]string{"list": "watch", "entry": entry, "judgement": "other", "rationale": "another person"}).Want(t, 200)
 
 	disclosed := func() []string {
 		a := newAuditor(t, home.Key(t, access.Auditor))

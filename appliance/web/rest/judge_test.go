@@ -104,7 +104,7 @@ func TestJoinedPEPCaseInResponses(t *testing.T) {
 	var found struct {
 		Hits []struct{ Category, Group string }
 	}
-	judgement := map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "somebody else"}
+	judgement := map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "another person"}
 	postToCase(t, officer, first, "hits", judgement).Want(t, 200).JSON(t, &found)
 	require.Len(t, found.Hits, 1, "hits")
 	assert.Equal(t, "pep", found.Hits[0].Category, "category")

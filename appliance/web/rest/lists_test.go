@@ -89,7 +89,7 @@ func TestScreeningInResponses(t *testing.T) {
 	assert.Empty(t, status(), "not_screened of the status with a list")
 	var found screeningAnswer
 	postToCase(t, officer, second.Text(t, "case"), "claim", nil).Want(t, 200)
-	judgement := map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "somebody else"}
+	judgement := map[string]string{"list": "watch", "entry": "w-1", "judgement": "other", "rationale": "another person"}
 	postToCase(t, officer, second.Text(t, "case"), "hits", judgement).Want(t, 200).JSON(t, &found)
 	require.Len(t, found.Hits, 1, "hits")
 	assert.Equal(t, []string{birth}, found.Hits[0].Listed.Births, "listed dates of birth")
