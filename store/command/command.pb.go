@@ -20308,13 +20308,22 @@ func (x *Unpublished) GetLapsed() bool {
 // Proposal of a change that waits for a second person.
 // OpenProposal is a row of the table of everything that awaits a second person.
 type OpenProposal struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`     // ProposalSpec.Name
-	Home          string                 `protobuf:"bytes,2,opt,name=home,proto3" json:"home,omitempty"`     // the proposer's tenant
-	Object        string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // what it is about
-	By            *Actor                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
-	AtNs          int64                  `protobuf:"varint,5,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	Held          *Command               `protobuf:"bytes,6,opt,name=held,proto3" json:"held,omitempty"` // takes effect when a second person sends it; absent if the kind has a command that approves it
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Kind   string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`     // ProposalSpec.Name
+	Home   string                 `protobuf:"bytes,2,opt,name=home,proto3" json:"home,omitempty"`     // the proposer's tenant
+	Object string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // what it is about
+	By     *Actor                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	AtNs   int64                  `protobuf:"varint,5,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	Held   *Command               `protobuf:"bytes,6,opt,name=held,proto3" json:"held,omitempty"` // takes effect when a second person sends it; absent if the kind has a command that approves it
+	// Such a kind has one of these, if its object does not say all.
+	Policy        *Proposal       `protobuf:"bytes,7,opt,name=policy,proto3" json:"policy,omitempty"` // without by and at_ns
+	Periods       *Periods        `protobuf:"bytes,8,opt,name=periods,proto3" json:"periods,omitempty"`
+	Undo          *UndoRetention  `protobuf:"bytes,9,opt,name=undo,proto3" json:"undo,omitempty"`        // that has chosen the periods
+	Version       string          `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"` // of a list
+	Step          *ModelProposal  `protobuf:"bytes,11,opt,name=step,proto3" json:"step,omitempty"`       // only step, percent and budget_ns
+	Backup        *BackupProposal `protobuf:"bytes,12,opt,name=backup,proto3" json:"backup,omitempty"`   // without id, home, by and at_ns
+	Request       *TenantRequest  `protobuf:"bytes,13,opt,name=request,proto3" json:"request,omitempty"` // without home, by and at_ns
+	Reset_        *ResetTime      `protobuf:"bytes,14,opt,name=reset,proto3" json:"reset,omitempty"`     // only to_ns
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20387,6 +20396,62 @@ func (x *OpenProposal) GetAtNs() int64 {
 func (x *OpenProposal) GetHeld() *Command {
 	if x != nil {
 		return x.Held
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetPolicy() *Proposal {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetPeriods() *Periods {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetUndo() *UndoRetention {
+	if x != nil {
+		return x.Undo
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *OpenProposal) GetStep() *ModelProposal {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetBackup() *BackupProposal {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetRequest() *TenantRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetReset_() *ResetTime {
+	if x != nil {
+		return x.Reset_
 	}
 	return nil
 }
@@ -21217,24 +21282,25 @@ type ListVersion struct {
 	Entries     uint64                 `protobuf:"varint,6,opt,name=entries,proto3" json:"entries,omitempty"`
 	Names       uint64                 `protobuf:"varint,7,opt,name=names,proto3" json:"names,omitempty"`
 	// Entries, against what was in force when it was imported.
-	Added         uint64    `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`
-	Changed       uint64    `protobuf:"varint,9,opt,name=changed,proto3" json:"changed,omitempty"`
-	Removed       uint64    `protobuf:"varint,10,opt,name=removed,proto3" json:"removed,omitempty"`
-	Second        bool      `protobuf:"varint,11,opt,name=second,proto3" json:"second,omitempty"`                          // another person than who has imported it must activate it; set by the state
-	ImportedBy    *Actor    `protobuf:"bytes,12,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"` // this and what follows is set by the state
-	ImportedNs    int64     `protobuf:"varint,13,opt,name=imported_ns,json=importedNs,proto3" json:"imported_ns,omitempty"`
-	ActivatedBy   *Actor    `protobuf:"bytes,14,opt,name=activated_by,json=activatedBy,proto3" json:"activated_by,omitempty"`
-	ActivatedNs   int64     `protobuf:"varint,15,opt,name=activated_ns,json=activatedNs,proto3" json:"activated_ns,omitempty"`
-	CheckedNs     int64     `protobuf:"varint,16,opt,name=checked_ns,json=checkedNs,proto3" json:"checked_ns,omitempty"` // when the publisher's latest was imported last, and had the same entries
-	Subject       string    `protobuf:"bytes,17,opt,name=subject,proto3" json:"subject,omitempty"`                       // its own: nobody else's erasure ends it
-	Unread        uint64    `protobuf:"varint,18,opt,name=unread,proto3" json:"unread,omitempty"`                        // dates that could not be read
-	Loss          *ListLoss `protobuf:"bytes,19,opt,name=loss,proto3" json:"loss,omitempty"`                             // against what was in force when it was imported; absent: removed is used
-	Older         bool      `protobuf:"varint,50,opt,name=older,proto3" json:"older,omitempty"`                          // it goes back to older content; set by the proposer from the entries, and by the state
-	ContentNs     int64     `protobuf:"varint,51,opt,name=content_ns,json=contentNs,proto3" json:"content_ns,omitempty"` // when these entries were first imported; set by the state; 0: imported_ns
-	Tidied        bool      `protobuf:"varint,52,opt,name=tidied,proto3" json:"tidied,omitempty"`                        // placeholders in its file count as empty, and line breaks separate values; from version 5
-	Series        string    `protobuf:"bytes,53,opt,name=series,proto3" json:"series,omitempty"`                         // of an OFAC list, if its content tells: sdn, consolidated; from version 5
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Added          uint64    `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`
+	Changed        uint64    `protobuf:"varint,9,opt,name=changed,proto3" json:"changed,omitempty"`
+	Removed        uint64    `protobuf:"varint,10,opt,name=removed,proto3" json:"removed,omitempty"`
+	Second         bool      `protobuf:"varint,11,opt,name=second,proto3" json:"second,omitempty"`                          // another person than who has imported it must activate it; set by the state
+	ImportedBy     *Actor    `protobuf:"bytes,12,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"` // this and what follows is set by the state
+	ImportedNs     int64     `protobuf:"varint,13,opt,name=imported_ns,json=importedNs,proto3" json:"imported_ns,omitempty"`
+	ActivatedBy    *Actor    `protobuf:"bytes,14,opt,name=activated_by,json=activatedBy,proto3" json:"activated_by,omitempty"`
+	ActivatedNs    int64     `protobuf:"varint,15,opt,name=activated_ns,json=activatedNs,proto3" json:"activated_ns,omitempty"`
+	CheckedNs      int64     `protobuf:"varint,16,opt,name=checked_ns,json=checkedNs,proto3" json:"checked_ns,omitempty"`                 // when the publisher's latest was imported last, and had the same entries
+	Subject        string    `protobuf:"bytes,17,opt,name=subject,proto3" json:"subject,omitempty"`                                       // its own: nobody else's erasure ends it
+	Unread         uint64    `protobuf:"varint,18,opt,name=unread,proto3" json:"unread,omitempty"`                                        // dates that could not be read
+	Loss           *ListLoss `protobuf:"bytes,19,opt,name=loss,proto3" json:"loss,omitempty"`                                             // against what was in force when it was imported; absent: removed is used
+	Older          bool      `protobuf:"varint,50,opt,name=older,proto3" json:"older,omitempty"`                                          // it goes back to older content; set by the proposer from the entries, and by the state
+	ContentNs      int64     `protobuf:"varint,51,opt,name=content_ns,json=contentNs,proto3" json:"content_ns,omitempty"`                 // when these entries were first imported; set by the state; 0: imported_ns
+	Tidied         bool      `protobuf:"varint,52,opt,name=tidied,proto3" json:"tidied,omitempty"`                                        // placeholders in its file count as empty, and line breaks separate values; from version 5
+	Series         string    `protobuf:"bytes,53,opt,name=series,proto3" json:"series,omitempty"`                                         // of an OFAC list, if its content tells: sdn, consolidated; from version 5
+	FirstSanctions bool      `protobuf:"varint,500,opt,name=first_sanctions,json=firstSanctions,proto3" json:"first_sanctions,omitempty"` // it is the bank's own, and the only list with sanctions; set by the proposer
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListVersion) Reset() {
@@ -21426,6 +21492,13 @@ func (x *ListVersion) GetSeries() string {
 		return x.Series
 	}
 	return ""
+}
+
+func (x *ListVersion) GetFirstSanctions() bool {
+	if x != nil {
+		return x.FirstSanctions
+	}
+	return false
 }
 
 type ListFile struct {
@@ -24743,14 +24816,23 @@ const file_command_proto_rawDesc = "" +
 	"\breplaced\x18\x05 \x01(\bR\breplaced\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\x04R\n" +
 	"replacedBy\x12\x17\n" +
-	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\xbd\x01\n" +
+	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\xd9\x04\n" +
 	"\fOpenProposal\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04home\x18\x02 \x01(\tR\x04home\x12\x16\n" +
 	"\x06object\x18\x03 \x01(\tR\x06object\x12(\n" +
 	"\x02by\x18\x04 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\x05 \x01(\x03R\x04atNs\x12.\n" +
-	"\x04held\x18\x06 \x01(\v2\x1a.gatehouse.command.CommandR\x04held\" \n" +
+	"\x04held\x18\x06 \x01(\v2\x1a.gatehouse.command.CommandR\x04held\x123\n" +
+	"\x06policy\x18\a \x01(\v2\x1b.gatehouse.command.ProposalR\x06policy\x124\n" +
+	"\aperiods\x18\b \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x124\n" +
+	"\x04undo\x18\t \x01(\v2 .gatehouse.command.UndoRetentionR\x04undo\x12\x18\n" +
+	"\aversion\x18\n" +
+	" \x01(\tR\aversion\x124\n" +
+	"\x04step\x18\v \x01(\v2 .gatehouse.command.ModelProposalR\x04step\x129\n" +
+	"\x06backup\x18\f \x01(\v2!.gatehouse.command.BackupProposalR\x06backup\x12:\n" +
+	"\arequest\x18\r \x01(\v2 .gatehouse.command.TenantRequestR\arequest\x122\n" +
+	"\x05reset\x18\x0e \x01(\v2\x1c.gatehouse.command.ResetTimeR\x05reset\" \n" +
 	"\x0eRejectProposal\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x8d\x01\n" +
 	"\bProposal\x12\x16\n" +
@@ -24820,7 +24902,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06triage\x18. \x01(\v2\x19.gatehouse.command.TriageR\x06triage\x12\x17\n" +
 	"\x06beyond\x18\x84\x02 \x01(\bR\x06beyond\"\"\n" +
 	"\bIdentity\x12\x16\n" +
-	"\x06sealed\x18\x01 \x01(\fR\x06sealed\"\xd2\x05\n" +
+	"\x06sealed\x18\x01 \x01(\fR\x06sealed\"\xfc\x05\n" +
 	"\vListVersion\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x121\n" +
@@ -24849,7 +24931,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"content_ns\x183 \x01(\x03R\tcontentNs\x12\x16\n" +
 	"\x06tidied\x184 \x01(\bR\x06tidied\x12\x16\n" +
-	"\x06series\x185 \x01(\tR\x06series\"^\n" +
+	"\x06series\x185 \x01(\tR\x06series\x12(\n" +
+	"\x0ffirst_sanctions\x18\xf4\x03 \x01(\bR\x0efirstSanctions\"^\n" +
 	"\bListFile\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04blob\x18\x02 \x01(\tR\x04blob\x12\x16\n" +
@@ -25765,52 +25848,59 @@ var file_command_proto_depIdxs = []int32{
 	258, // 239: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
 	3,   // 240: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
 	2,   // 241: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	3,   // 242: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	271, // 243: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	271, // 244: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	271, // 245: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	268, // 246: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	267, // 247: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	262, // 248: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	266, // 249: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	268, // 250: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	212, // 251: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	272, // 252: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 253: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 254: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	267, // 255: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 256: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	262, // 257: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	214, // 258: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	274, // 259: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	275, // 260: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	276, // 261: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	127, // 262: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	269, // 263: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	280, // 264: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	280, // 265: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	283, // 266: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	277, // 267: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	280, // 268: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	278, // 269: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	181, // 270: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	212, // 271: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	277, // 272: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	288, // 273: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	141, // 274: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	181, // 275: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	179, // 276: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	294, // 277: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	294, // 278: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	294, // 279: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	294, // 280: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	295, // 281: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 282: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	283, // [283:283] is the sub-list for method output_type
-	283, // [283:283] is the sub-list for method input_type
-	282, // [282:283] is the sub-list for extension type_name
-	277, // [277:282] is the sub-list for extension extendee
-	0,   // [0:277] is the sub-list for field type_name
+	262, // 242: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	244, // 243: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	246, // 244: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	191, // 245: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	240, // 246: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	117, // 247: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	55,  // 248: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	3,   // 249: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	271, // 250: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	271, // 251: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	271, // 252: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	268, // 253: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	267, // 254: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	262, // 255: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	266, // 256: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	268, // 257: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	212, // 258: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	272, // 259: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 260: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 261: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	267, // 262: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 263: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	262, // 264: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	214, // 265: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	274, // 266: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	275, // 267: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	276, // 268: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	127, // 269: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	269, // 270: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	280, // 271: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	280, // 272: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	283, // 273: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	277, // 274: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	280, // 275: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	278, // 276: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	181, // 277: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	212, // 278: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	277, // 279: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	288, // 280: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	141, // 281: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	181, // 282: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	179, // 283: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	294, // 284: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	294, // 285: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	294, // 286: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	294, // 287: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	295, // 288: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 289: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	290, // [290:290] is the sub-list for method output_type
+	290, // [290:290] is the sub-list for method input_type
+	289, // [289:290] is the sub-list for extension type_name
+	284, // [284:289] is the sub-list for extension extendee
+	0,   // [0:284] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

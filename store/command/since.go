@@ -29,6 +29,7 @@ const (
 var addedInVersion = addActionVersions(map[any]uint32{
 	"Client.may_vouch":             9,
 	"Finalise.tenants":             9,
+	"ListVersion.first_sanctions":  9,
 	"Finalise.trial":               9,
 	"DecideCase.aliases":           9,
 	"Marks.follows_attack":         9,

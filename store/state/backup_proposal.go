@@ -23,39 +23,54 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 	if err := a.dropLapsedProposals(); err != nil {
 		return err
 	}
-	b, err := db.LoadOptional[command.BackupProposal](a, table.Meta, table.MetaBackupProposal)
+	open, err := findBackupChange(a)
 	if err != nil {
 		return err
 	}
+
 	action := audit.ConfigPropose
 	switch n := p.Proposal; {
 	case n != nil && (!rule.IsValidName(n.Id) || !rule.IsValidName(n.Home) || len(n.Target) > rule.MaxFolder || len(n.Keys) > rule.MaxFolder):
 		return rule.Refuse(Malformed)
-	case n != nil && b != nil && b.By.GetId() != a.Actor.GetId():
+	case n != nil && open != nil && open.By.GetId() != a.Actor.GetId():
 		return rule.Refuse(ProposalPending)
 	case n != nil:
-		b = &command.BackupProposal{Id: n.Id, Target: n.Target, Keys: n.Keys, Receiver: n.Receiver, Home: n.Home, By: a.Actor, AtNs: a.MonotonicTime()}
-	case b == nil || b.Id != p.Id:
+		a.endProposal(nil, ProposedBackup, anyObject)
+		open = a.newProposal(ProposedBackup, n.Home, n.Id)
+		open.Backup = &command.BackupProposal{Target: n.Target, Keys: n.Keys, Receiver: n.Receiver}
+	case open == nil || open.Object != p.Id:
 		return rule.Refuse(NoChange)
 	case !p.Approve:
 		action = audit.ConfigReject
 	default:
-		if err := a.requireFourEyesIn(ProposedBackup, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}); err != nil {
+		if err := a.requireFourEyesIn(ProposedBackup, open.Home, proposalOf(open)); err != nil {
 			return err
 		}
-		b.ApprovedBy, action = a.Actor, audit.ConfigApprove
+		open.Backup.ApprovedBy, action = a.Actor, audit.ConfigApprove
 	}
+
 	e := a.Events[0]
 	e.Action = string(action)
 	e.ObjectType = "backup"
-	e.ObjectId = b.Id
-	a.Answer.Id = b.Id
-	rule.AddFact(e, "proposed_by", b.By.GetId())
-	if action == audit.ConfigReject {
-		a.Del(table.Meta, table.MetaBackupProposal)
-		return nil
+	e.ObjectId = open.Object
+	a.Answer.Id = open.Object
+	rule.AddFact(e, "proposed_by", open.By.GetId())
+	switch {
+	case action == audit.ConfigReject:
+		return a.removeProposal(open)
+	case rule.IsLegacy(a, sinceProposalTable):
+		return a.Store(table.Meta, table.MetaBackupProposal, backupProposalOf(open))
 	}
-	return a.Store(table.Meta, table.MetaBackupProposal, b)
+	return a.storeProposal(open)
+}
+
+// findBackupChange returns the proposed change of the backup, approved or not and lapsed or not, or nil.
+func findBackupChange(r db.Scanner) (*command.OpenProposal, error) {
+	legacy, err := db.LoadOptional[command.BackupProposal](r, table.Meta, table.MetaBackupProposal)
+	if err != nil {
+		return nil, err
+	}
+	return findProposal(r, legacy, "", ProposedBackup, anyObject)
 }
 
 // useBackupApproval refuses a change of a backup that needs an approval and has none. both holds the backups after the
@@ -78,7 +93,7 @@ func (a *applier) useBackupApproval(old, next *command.Backup, both Backups) err
 	rule.AddFact(a.Events[0], "approved_by", b.ApprovedBy.GetId())
 	awaitsSecret := func(o *command.Backup) bool { return o.GetEnabledNs() != 0 && !bytes.Equal(o.Receiver, next.Receiver) }
 	if b.Target != "" || !slices.ContainsFunc(both[:], awaitsSecret) { // one approval changes the secret of both backups
-		a.Del(table.Meta, table.MetaBackupProposal)
+		return a.removeProposal(a.newProposal(ProposedBackup, b.Home, b.Id))
 	}
 	return nil
 }
@@ -134,13 +149,13 @@ func (v *View) BackupProposal(ns int64) (*command.BackupProposal, error) {
 	return loadBackupProposal(v, max(ns, v.Time()))
 }
 
-func loadBackupProposal(r db.Reader, ns int64) (*command.BackupProposal, error) {
-	b, err := db.LoadOptional[command.BackupProposal](r, table.Meta, table.MetaBackupProposal)
-	if b == nil {
+func loadBackupProposal(r db.Scanner, ns int64) (*command.BackupProposal, error) {
+	open, err := findBackupChange(r)
+	if open == nil {
 		return nil, err
 	}
-	if why, err := lapseOf(r, ProposedBackup, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}, ns); err != nil || why != "" {
+	if why, err := lapseOf(r, ProposedBackup, open.Home, proposalOf(open), ns); err != nil || why != "" {
 		return nil, err
 	}
-	return b, nil
+	return backupProposalOf(open), nil
 }

@@ -190,7 +190,8 @@ func (c *checker) checkTenant(id string) error {
 		c.checkOpenings, c.checkWebhooks,
 		c.checkCases, c.checkClaims, c.checkQueues,
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
-		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,
+		c.checkLists, c.checkTrust, c.checkProposals,
+		c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,
 		c.checkFindings, c.checkSharers, c.checkRevisions, c.checkRecords} {
 		if err := do(id); err != nil {
 			return err

@@ -26,7 +26,13 @@ func loadClock(r db.Reader) (*command.Clock, error) {
 }
 
 // Clock returns the record of doubts about the cluster's time.
-func (v *View) Clock() (*command.Clock, error) { return loadClock(v) }
+func (v *View) Clock() (*command.Clock, error) {
+	c, err := loadClock(v)
+	if err != nil {
+		return nil, err
+	}
+	return c, showProposals(v, c, "", anyObject, ProposedTimeReset)
+}
 
 // LastTick returns the time of the last TICK, or 0. Unlike Time, it does not remember a clock that was ahead.
 func (v *View) LastTick() int64 {

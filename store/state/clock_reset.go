@@ -32,17 +32,29 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	e := a.Events[0]
 	rule.AddFact(e, "from", audit.Time(from).String())
 	rule.AddFact(e, "to", audit.Time(p.ToNs).String())
-	if approves, err := a.approvesReset(c, p); err != nil || !approves {
-		e.Action = string(audit.ConfigPropose)
-		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, &command.ResetTime{ToNs: p.ToNs}
-		return cmp.Or(err, a.Store(table.Meta, table.MetaClock, c))
+
+	own := a.newProposal(ProposedTimeReset, p.Home, "")
+	own.Reset_ = &command.ResetTime{ToNs: p.ToNs}
+	open, err := a.findProposal(c, ProposedTimeReset, anyObject)
+	if err != nil {
+		return err
 	}
+	if isFree(a, p.Home) {
+		open = own
+	} else if approves, err := a.approvesReset(open, p); err != nil || !approves {
+		e.Action = string(audit.ConfigPropose)
+		a.endProposal(c, ProposedTimeReset, anyObject)
+		return cmp.Or(err, a.propose(c, own), a.Store(table.Meta, table.MetaClock, c))
+	}
+
+	a.endProposal(c, ProposedTimeReset, anyObject)
 	e.Action = string(audit.TimeReset)
-	rule.AddFact(e, "proposed_by", c.Proposal.By.GetId())
+	rule.AddFact(e, "proposed_by", open.By.GetId())
 	a.Answer.Id = TimeResetID
 	a.setTime(p.ToNs)
 	a.storeTicks(p.ToNs)
-	c.Unconfirmed, c.Proposal, c.Proposed, c.ReachedNs = nil, nil, nil, 0
+	c.Unconfirmed = nil
+	c.ReachedNs = 0
 	if p.ToNs < from {
 		c.ResetFromNs, c.ResetToNs = from, p.ToNs
 	}
@@ -62,29 +74,35 @@ func (a *applier) setTime(ns int64) {
 
 // approvesReset reports whether another person's proposal waits, and is about the same clocks. Its age is measured by
 // those clocks, because the state's time stands still while it is ahead.
-func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, error) {
-	if isFree(a, p.Home) {
-		c.Proposal = &command.Proposal{By: a.Actor}
-		return true, nil
-	}
-	age := time.Duration(p.ToNs - c.Proposed.GetToNs())
-	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposedTimeReset.Spec().TTL {
+func (a *applier) approvesReset(open *command.OpenProposal, p *command.ResetTime) (bool, error) {
+	age := time.Duration(p.ToNs - open.GetReset_().GetToNs())
+	if open == nil || open.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposedTimeReset.Spec().TTL {
 		return false, nil
 	}
-	why, err := lapseOf(a, ProposedTimeReset, p.Home, c.Proposal, a.MonotonicTime())
+	why, err := lapseOf(a, ProposedTimeReset, p.Home, proposalOf(open), a.MonotonicTime())
 	if err != nil || why != "" {
 		return false, err
 	}
 	undo, proposed := a.savepoint(), a.ProposedAtNs
 	a.setTime(min(a.MonotonicTime(), p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
 	a.Tenant = p.Home
-	err = a.requireSecondPerson(ProposedTimeReset, c.Proposal)
+	err = a.requireSecondPerson(ProposedTimeReset, proposalOf(open))
 	a.Tenant, a.ProposedAtNs = "", proposed
 	if errors.As(err, &rule.RefusalError{}) { // a proposal that nobody may approve must not block the reset
 		undo()
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// isResetMoot reports whether a proposed reset has expired by the servers' clocks, or these agree with the cluster's time again.
+func (v *View) isResetMoot(open *command.OpenProposal, nowNs int64) (bool, error) {
+	if nowNs < open.AtNs { // the state's time stands still, so lapseOf sees no age
+		return nowNs-open.Reset_.GetToNs() >= int64(ProposedTimeReset.Spec().TTL), nil
+	}
+	clock, err := loadClock(v)
+	lastTick, _ := loadTicks(v)
+	return clock.GetUnconfirmed() == nil && lastTick > open.AtNs, err
 }
 
 // logReset writes the event to every audit log, before anything else has the new time. Each log is verified by itself.

@@ -47,25 +47,30 @@ func AcceptsRows(m *command.CustomerImport, ns int64) bool {
 	return m.State == ImportApproved && m.Undo == nil && ns < ImportClosesNs(m)
 }
 
-// AwaitedProposal returns the proposal of an import, or of its undo, that awaits a second person, or nil.
-func AwaitedProposal(m *command.CustomerImport) *command.Proposal {
-	switch m.State {
-	case ImportProposed:
-		return m.Proposal
-	case ImportApproved:
-		return m.Undo
+// awaitedKind returns the kind of proposal that an import can have in its state.
+func awaitedKind(m *command.CustomerImport) ProposalKind {
+	if m.State == ImportProposed {
+		return ProposedImport
 	}
-	return nil
+	return ProposedImportUndo
 }
 
 // CustomerImport returns an import, or ErrNotFound.
 func (v *View) CustomerImport(tenant, id string) (*command.CustomerImport, error) {
-	return db.Load[command.CustomerImport](v, table.CustomerImports, table.Key(tenant, id))
+	m, err := db.Load[command.CustomerImport](v, table.CustomerImports, table.Key(tenant, id))
+	if err != nil {
+		return nil, err
+	}
+	return m, showProposals(v, m, tenant, id, ProposedImportUndo)
 }
 
 // CustomerImports returns a tenant's imports, the oldest first.
 func (v *View) CustomerImports(tenant string) ([]*command.CustomerImport, error) {
-	return LoadCustomerImports(v, tenant)
+	all, err := LoadCustomerImports(v, tenant)
+	for _, m := range all {
+		err = cmp.Or(err, showProposals(v, m, tenant, m.Id, ProposedImportUndo))
+	}
+	return all, err
 }
 
 // LoadCustomerImports returns a tenant's imports of customers.
@@ -103,22 +108,27 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	if err != nil {
 		return err
 	}
-	awaited := AwaitedProposal(m)
+	awaited, err := a.findProposal(m, awaitedKind(m), m.Id)
+	if err != nil {
+		return err
+	}
 	if awaited != nil {
 		rule.AddFact(a.Events[0], "proposed_by", awaited.By.GetId())
 	}
 	switch {
 	case p.Step == StepWithdraw && awaited != nil:
-		return a.dropImportProposal(m)
+		return a.discardProposal(awaited)
 	case p.Step == StepApprove && m.State == ImportProposed && haveSameFiles(m, p.Of):
 		err = a.approveCustomerImport(m)
 	case p.Step == StepProposeUndo && m.State == ImportApproved && awaited == nil:
-		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
+		undo := a.newProposal(ProposedImportUndo, a.Tenant, m.Id)
 		if isFree(a, a.Tenant) {
-			err = a.approveImportUndo(m)
+			err = a.approveImportUndo(m, undo)
+		} else {
+			err = a.propose(m, undo)
 		}
 	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
-		err = a.approveImportUndo(m)
+		err = a.approveImportUndo(m, awaited)
 	case isFree(a, a.Tenant) && hasTakenEffect(m, p.Step):
 		a.Events = nil // no change, so no audit event
 	case p.Step == StepContinueUndo && m.State == ImportUndoing:
@@ -132,7 +142,9 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	return a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m)
 }
 
-func (a *applier) approveImportUndo(m *command.CustomerImport) error {
+func (a *applier) approveImportUndo(m *command.CustomerImport, undo *command.OpenProposal) error {
+	a.endProposal(m, ProposedImportUndo, m.Id)
+	m.Undo = proposalOf(undo)
 	m.State = ImportUndoing
 	if m.Fraud > 0 {
 		m.UndoApprovedBy = a.Actor
@@ -184,6 +196,10 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 		m.State = ImportApproved
 	case isFree(a, a.Tenant):
 		m.State, m.ApprovedBy = ImportApproved, a.Actor
+	default:
+		if err := a.propose(m, a.newProposal(ProposedImport, a.Tenant, m.Id)); err != nil {
+			return err
+		}
 	}
 	describeImport(a.Events[0], m)
 	t.ImportingUntilNs = ImportClosesNs(m)
@@ -191,6 +207,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 }
 
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
+	a.endProposal(m, ProposedImport, m.Id)
 	m.State, m.ApprovedBy = ImportApproved, a.Actor
 	describeImport(a.Events[0], m)
 	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || !rule.IsLegacy(a, sinceExactImports) {
@@ -210,15 +227,6 @@ func describeImport(e *command.Event, m *command.CustomerImport) {
 	if m.LegalBasis != "" {
 		rule.AddFact(e, "legal_basis", m.LegalBasis)
 	}
-}
-
-func (a *applier) dropImportProposal(m *command.CustomerImport) error {
-	if m.State == ImportProposed {
-		a.Del(table.CustomerImports, table.Key(a.Tenant, m.Id))
-		return nil
-	}
-	m.Undo = nil
-	return a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m)
 }
 
 // HasJobs reports whether one of a tenant's sessions awaits its decision on any node.

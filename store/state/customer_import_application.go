@@ -156,7 +156,7 @@ func (a *applier) DismissImportedFinding(s *command.Session, of *command.Custome
 	if wasConfirmed = f.State == FindingConfirmed; wasConfirmed {
 		a.requestFollowUp(s.Tenant, s.Subject)
 	}
-	if err := a.dropDeletion(dismissalPrefix + s.Id); err != nil {
+	if err := a.removeProposal(a.newProposal(ProposedDismissal, a.Tenant, s.Id)); err != nil {
 		return false, err
 	}
 	f.Dismissals = []*command.Step{{By: of.Undo.GetBy(), AtNs: of.Undo.GetAtNs()}, {By: of.UndoApprovedBy, AtNs: a.ProposedAtNs}}

@@ -168,6 +168,9 @@ func isValidRow(p *command.ImportCustomer) bool {
 
 func (a *applier) checkImportedCustomer(p *command.ImportCustomer) error {
 	of, err := a.loadCustomerImport(p.Entry.GetImport())
+	if err == nil {
+		err = showProposals(a, of, a.Tenant, of.Id, ProposedImportUndo)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -2,7 +2,6 @@ package state
 
 import (
 	"errors"
-	"slices"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -16,70 +15,65 @@ const (
 	StepApprove = "approve"
 )
 
-// maxDeletions limits the deletions of a tenant that await approval, which are kept in its row.
-const maxDeletions = 200
-
-// stepDeletion proposes, approves or withdraws the detachment of a session or the deletion of a user. If it accepts an
-// approval, the caller carries the deletion out.
-func (a *applier) stepDeletion(object, step string) error {
+// stepDeletion proposes, approves or withdraws the detachment of a session, the deletion of a user or the dismissal of a finding.
+// If it accepts an approval, the caller carries the deletion out.
+func (a *applier) stepDeletion(kind ProposalKind, object, step string) error {
 	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
+	if object == anyObject {
+		return rule.Refuse(NoChange)
+	}
+	open, err := a.findProposal(t, kind, object)
+	if err != nil {
+		return err
+	}
+
 	a.Answer.Id, a.Events[0].Reason = object, step
-	d := findDeletion(t, object)
 	switch {
-	case step == StepPropose && d != nil:
+	case step == StepPropose && open != nil:
 		return rule.Refuse(AlreadyProposed)
-	case step == StepPropose && len(t.Deletions) >= maxDeletions:
-		return rule.Refuse(TooManyProposals)
 	case step == StepPropose:
-		t.Deletions = append(t.Deletions, &command.Deletion{Object: object, Proposal: &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}})
+		if err := a.propose(t, a.newProposal(kind, a.Tenant, object)); err != nil {
+			return err
+		}
 		return a.Store(table.Tenants, table.Key(a.Tenant), t)
-	case d == nil && step == StepApprove && isFree(a, a.Tenant): // it needs no proposal
+	case open == nil && step == StepApprove && isFree(a, a.Tenant): // it needs no proposal
 		return nil
-	case d == nil:
+	case open == nil:
 		return rule.Refuse(NoChange)
 	case step == StepApprove:
-		if err := a.requireFourEyes(deletionKind(object), d.Proposal); err != nil {
+		if err := a.requireFourEyes(kind, proposalOf(open)); err != nil {
 			return err
 		}
 	case step != StepWithdraw:
 		return rule.Refuse(Malformed)
 	}
-	rule.AddFact(a.Events[0], "proposed_by", d.Proposal.GetBy().GetId())
-	return a.dropDeletion(object)
+	rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
+	return a.removeProposal(open)
 }
 
-func findDeletion(t *command.Tenant, object string) *command.Deletion {
-	if i := slices.IndexFunc(t.GetDeletions(), func(d *command.Deletion) bool { return d.Object == object }); i >= 0 {
-		return t.Deletions[i]
-	}
-	return nil
-}
-
-func (a *applier) dropDeletion(object string) error {
-	t, err := a.LoadTenant()
-	if err != nil {
-		return err
-	}
-	t.Deletions = slices.DeleteFunc(t.Deletions, func(d *command.Deletion) bool { return d.Object == object })
-	return a.Store(table.Tenants, table.Key(a.Tenant), t)
-}
-
-// PendingDeletion returns the proposal to detach a session or to delete a user, or nil if there is none.
-func (v *View) PendingDeletion(tenant, object string) (*command.Proposal, error) {
+// PendingDeletion returns the proposal of one of those kinds about an object, or nil if none can be approved.
+func (v *View) PendingDeletion(kind ProposalKind, tenant, object string) (*command.Proposal, error) {
 	t, err := v.Tenant(tenant)
-	if p := findDeletion(t, object).GetProposal(); v.isPending(deletionKind(object), tenant, p) {
-		return p, nil
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	open, err := findProposal(v, t, tenant, kind, object)
+	if open == nil {
+		return nil, err
+	}
+	if why, err := lapseOf(v, kind, tenant, proposalOf(open), v.Time()); err != nil || why != "" {
+		return nil, err
+	}
+	return proposalOf(open), nil
 }
 
 // deleteUser deletes the personal data of a disabled user. The row stays, because the audit log names its id.
 func (a *applier) deleteUser(p *command.DeleteUser) error {
 	if p.Step == StepWithdraw {
-		return a.stepDeletion(p.User, p.Step)
+		return a.stepDeletion(ProposedUserDeletion, p.User, p.Step)
 	}
 	u, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User))
 	switch {
@@ -93,7 +87,7 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 	if p.Step == StepPropose && isFree(a, a.Tenant) {
 		p.Step = StepApprove
 	}
-	if err := a.stepDeletion(u.Id, p.Step); err != nil || p.Step != StepApprove {
+	if err := a.stepDeletion(ProposedUserDeletion, u.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err
 	}
 	empty := &command.User{Id: u.Id, Tenant: u.Tenant, CreatedBy: u.CreatedBy, CreatedNs: u.CreatedNs, DisabledNs: u.DisabledNs, LapsedNs: u.LapsedNs,

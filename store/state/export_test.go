@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"gatehouse/store/audit"
@@ -111,4 +112,18 @@ func (v *View) Questions() (all []Question) {
 		}
 	}
 	return all
+}
+
+// ProposalsOutsideTheTable returns the proposals that a row holds, apart from drafts whose proposal is in the table.
+func (v *View) ProposalsOutsideTheTable() ([]*command.OpenProposal, error) {
+	all, err := legacyProposalsOfCluster(v, "")
+	for _, tenant := range liveTenantIDs(v) {
+		own, failed := legacyProposalsOfTenant(v, tenant)
+		all = append(all, own...)
+		err = cmp.Or(err, failed)
+	}
+	drafts := onlyKinds(all, ProposedTrust, ProposedListVersion, ProposedImport)
+	return slices.DeleteFunc(all, func(open *command.OpenProposal) bool {
+		return slices.Contains(drafts, open) && v.Get(table.Proposals, keyOfProposal(open)) != nil
+	}), err
 }

@@ -11,9 +11,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// dismissalPrefix tells a proposed dismissal from a proposed detachment of the same session among a tenant's deletions.
-const dismissalPrefix = "finding/"
-
 // StepReasonDismissed is the reason of the step that closes a case whose finding was dismissed.
 const StepReasonDismissed = "finding_dismissed"
 
@@ -37,7 +34,7 @@ func (v *View) Dismissals(s *command.Session, f *command.Finding) ([]*command.St
 		return nil, nil
 	}
 
-	proposal, err := v.PendingDeletion(s.Tenant, dismissalPrefix+s.Id)
+	proposal, err := v.PendingDeletion(ProposedDismissal, s.Tenant, s.Id)
 	if proposal == nil {
 		return nil, err
 	}
@@ -54,7 +51,7 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 
 	if p.Withdraw {
 		f.Dismissals = nil
-		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.Store(table.Findings, FindingKey(s), f))
+		return cmp.Or(a.stepDeletion(ProposedDismissal, s.Id, StepWithdraw), a.Store(table.Findings, FindingKey(s), f))
 	}
 	if len(p.Note) == 0 {
 		return rule.Refuse(Malformed)
@@ -76,7 +73,7 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 				return err
 			}
 		}
-		if err := a.stepDeletion(dismissalPrefix+s.Id, StepApprove); err != nil {
+		if err := a.stepDeletion(ProposedDismissal, s.Id, StepApprove); err != nil {
 			return err
 		}
 		a.requestFollowUp(s.Tenant, s.Subject) // only a confirmed finding has opened cases
@@ -136,21 +133,24 @@ func (a *applier) requireOtherThanSender(s *command.Session) error {
 // isDismissalProposed reports whether the dismissal of a confirmed finding awaits its second person.
 func (a *applier) isDismissalProposed(s *command.Session, f *command.Finding) (bool, error) {
 	t, err := a.LoadTenant()
-	proposal := findDeletion(t, dismissalPrefix+s.Id).GetProposal()
-	if proposal == nil || !hasFirstDismissal(f) {
+	if err != nil {
+		return false, err
+	}
+	open, err := a.findProposal(t, ProposedDismissal, s.Id)
+	if open == nil || !hasFirstDismissal(f) {
 		return false, err
 	}
 
-	lapse, err := lapseOf(a, ProposedDismissal, s.Tenant, proposal, a.MonotonicTime())
+	lapse, err := lapseOf(a, ProposedDismissal, s.Tenant, proposalOf(open), a.MonotonicTime())
 	return lapse == "", err
 }
 
 // proposeDismissal records the first of two dismissals, in place of any that has lapsed or was about an earlier finding.
 func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step *command.Step) error {
-	if err := a.dropDeletion(dismissalPrefix + s.Id); err != nil {
+	if err := a.removeProposal(a.newProposal(ProposedDismissal, a.Tenant, s.Id)); err != nil {
 		return err
 	}
-	if err := a.stepDeletion(dismissalPrefix+s.Id, StepPropose); err != nil {
+	if err := a.stepDeletion(ProposedDismissal, s.Id, StepPropose); err != nil {
 		return err
 	}
 

@@ -151,6 +151,13 @@ func (g *generator) verify(after string) {
 	if g.version() >= 5 {
 		g.verifyFaces(after)
 	}
+	if g.version() >= 9 {
+		g.view(func(v *state.View) {
+			if stray, err := v.ProposalsOutsideTheTable(); err != nil || len(stray) > 0 {
+				g.violated("after %s, proposals are outside their table: %v, %v", after, stray, err)
+			}
+		})
+	}
 }
 
 // verifyFaces checks what Check cannot see in one state: that nobody who is or may become a

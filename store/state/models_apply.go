@@ -1,14 +1,15 @@
 package state
 
 import (
+	"cmp"
 	"encoding/hex"
-	"errors"
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -135,8 +136,13 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 	if err := a.requireRecomputed(p.LockedTenants); err != nil {
 		return err
 	}
-	pending := m.Proposal
-	if pending != nil && (pending.Step != p.Step || pending.Percent != p.Percent || pending.BudgetNs != p.BudgetNs) {
+	pending, err := a.findModelStep(m)
+	if err != nil {
+		return err
+	}
+	own := a.newProposal(modelStepKind(p.Step), p.Tenant, m.Other.Name)
+	own.Step = &command.ModelProposal{Step: p.Step, Percent: p.Percent, BudgetNs: p.BudgetNs}
+	if pending != nil && !proto.Equal(pending.Step, own.Step) {
 		return rule.Refuse(ProposalPending)
 	}
 	if p.Step == StepCanary {
@@ -146,14 +152,17 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 		rule.AddFact(a.Events[0], "p95_budget", time.Duration(p.BudgetNs).String())
 	}
 	if isFree(a, p.Tenant) {
-		pending = &command.ModelProposal{By: a.Actor, AtNs: a.MonotonicTime()}
+		pending = own
 	} else if pending == nil || pending.By.GetId() == a.Actor.GetId() {
-		m.Proposal = &command.ModelProposal{Step: p.Step, Percent: p.Percent, BudgetNs: p.BudgetNs, By: a.Actor, AtNs: a.ProposedAtNs, Tenant: p.Tenant}
+		own.AtNs = a.ProposedAtNs
+		if err := a.propose(m, own); err != nil {
+			return err
+		}
 		a.setModelEvent(audit.ModelPropose, m.Other)
 		rule.AddFact(a.Events[0], "step", p.Step)
 		return a.Store(table.Meta, table.MetaModels, m)
 	}
-	if err := a.requireFourEyesIn(modelStepKind(p.Step), p.Tenant, &command.Proposal{By: pending.By, AtNs: pending.AtNs}); err != nil {
+	if err := a.requireFourEyesIn(modelStepKind(p.Step), p.Tenant, proposalOf(pending)); err != nil {
 		return err
 	}
 	rule.AddFact(a.Events[0], "proposed_by", pending.By.GetId())
@@ -180,32 +189,29 @@ func (a *applier) requireFourEyesIn(kind ProposalKind, tenant string, p *command
 	return a.requireFourEyes(kind, p)
 }
 
-func (a *applier) withdrawStep(m *command.Models) error {
-	if m.Proposal == nil {
-		return rule.Refuse(NoChange)
+func modelStepKind(step string) ProposalKind {
+	if step == StepCanary {
+		return ProposedCanary
 	}
-	a.setModelEvent(audit.ModelWithdraw, m.Other)
-	rule.AddFact(a.Events[0], "step", m.Proposal.Step)
-	rule.AddFact(a.Events[0], "proposed_by", m.Proposal.By.GetId())
-	m.Proposal = nil
-	return a.Store(table.Meta, table.MetaModels, m)
+	return ProposedModelPromotion
 }
 
-// dropLapsedProposal removes the pending step of a user who may no longer propose one, so that it does not count
-// again when the user is enabled again.
-func (a *applier) dropLapsedProposal(u *command.User) error {
-	if isPlatformAdmin(u) {
-		return nil
+// findModelStep returns the step that awaits approval, or nil. There is at most one.
+func (a *applier) findModelStep(m *command.Models) (*command.OpenProposal, error) {
+	canary, err1 := a.findProposal(m, ProposedCanary, anyObject)
+	promotion, err2 := a.findProposal(m, ProposedModelPromotion, anyObject)
+	return cmp.Or(canary, promotion), cmp.Or(err1, err2)
+}
+
+func (a *applier) withdrawStep(m *command.Models) error {
+	open, err := a.findModelStep(m)
+	if open == nil {
+		return cmp.Or(err, rule.Refuse(NoChange))
 	}
-	m, err := db.Load[command.Models](a, table.Meta, table.MetaModels)
-	if errors.Is(err, ErrNotFound) {
-		return nil
-	}
-	if err != nil || m.Proposal == nil || m.Proposal.By.GetId() != u.Id {
-		return err
-	}
-	m.Proposal = nil
-	return a.Store(table.Meta, table.MetaModels, m)
+	a.setModelEvent(audit.ModelWithdraw, m.Other)
+	rule.AddFact(a.Events[0], "step", open.Step.Step)
+	rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
+	return a.removeProposal(open)
 }
 
 // rollBackModels goes back one stage. A reason marks the rollback as automatic, which only ends a canary.
@@ -256,7 +262,8 @@ func (a *applier) retirePack(m *command.Models, name string, confirmed uint64) e
 func (a *applier) saveModels(m *command.Models) error {
 	m.Revision = a.Index
 	m.ChangedNs = a.ProposedAtNs
-	m.Proposal = nil
+	a.endProposal(m, ProposedCanary, anyObject)
+	a.endProposal(m, ProposedModelPromotion, anyObject)
 	return a.Store(table.Meta, table.MetaModels, m)
 }
 

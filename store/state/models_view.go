@@ -21,9 +21,15 @@ const (
 
 // Models returns the cluster's model packs. Active is nil in an upgraded cluster that has never imported a pack:
 // its nodes use the recognisers of the earlier release.
-func (v *View) Models() (*command.Models, error) { return LoadModels(v) }
+func (v *View) Models() (*command.Models, error) {
+	m, err := LoadModels(v)
+	if err != nil || m.Other == nil {
+		return m, err
+	}
+	return m, showProposals(v, m, "", anyObject, ProposedCanary, ProposedModelPromotion)
+}
 
-// LoadModels returns the Models row, without a proposal that has lapsed.
+// LoadModels returns the Models row, without a legacy proposal that has lapsed.
 func LoadModels(r db.Reader) (*command.Models, error) {
 	m, err := db.Load[command.Models](r, table.Meta, table.MetaModels)
 	if errors.Is(err, ErrNotFound) {

@@ -92,15 +92,23 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 	two = two || (p.ChangesProofLayouts && !rule.IsLegacy(a, sinceProofLayouts))
 	two = (two || takesTwo(a, a.Tenant)) && !isFree(a, a.Tenant)
 	acts := actionsForKind(p.Kind)
-	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
+	replaced, err := a.takePolicyChange(s, p.Kind)
+	if err != nil {
+		return err
+	}
+	if u := FindUnpublished(s, replaced.GetChange()); u != nil {
 		u.Replaced, u.ReplacedBy = true, next.Number
 	}
-	if s.Waiting = nil; two {
-		s.Waiting = next
-		a.recordUnpublished(s, p.Policy != nil)
+
+	if two {
+		open := policyProposal(a.Tenant, policyProposalKind(p.Kind), next)
+		if err := a.propose(s, open); err != nil {
+			return err
+		}
+		a.recordUnpublished(s, next, p.Policy != nil)
 		a.setPolicyEvent(p.Kind, acts.propose, next)
 		if takesTwo(a, a.Tenant) {
-			a.answerWithProposal(PolicyProposalID(a.Tenant, p.Kind, next))
+			a.answerWithProposal(proposalID(open))
 		}
 	} else {
 		a.activatePolicy(s, next, nil)
@@ -114,8 +122,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 
 // recordUnpublished notes the pending proposal if its version has never been active, so that the history can tell it
 // from published versions.
-func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
-	w := s.Waiting
+func (a *applier) recordUnpublished(s *command.Standing, w *command.Proposal, isNew bool) {
 	if !rule.IsLegacy(a, sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
 		s.Unpublished = append(s.Unpublished, &command.Unpublished{Change: w.Change, Number: w.Number})
 		s.Unpublished = s.Unpublished[max(0, len(s.Unpublished)-maxUnpublished):]
@@ -124,7 +131,46 @@ func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
 
 // PolicyProposalID returns the id of a pending change of a tenant's rules or settings.
 func PolicyProposalID(tenant, kind string, waiting *command.Proposal) string {
-	return Pending{Kind: policyProposalKind(kind), Home: tenant, Object: strconv.FormatUint(waiting.Change, 10), Proposal: waiting}.id()
+	return proposalID(policyProposal(tenant, policyProposalKind(kind), waiting))
+}
+
+func policyProposalKind(policy string) ProposalKind {
+	if policy == Rules {
+		return ProposedRules
+	}
+	return ProposedSettings
+}
+
+func policyProposal(tenant string, kind ProposalKind, change *command.Proposal) *command.OpenProposal {
+	return &command.OpenProposal{
+		Kind:   kind.Spec().Name,
+		Home:   tenant,
+		Object: strconv.FormatUint(change.Change, 10),
+		By:     change.By,
+		AtNs:   change.AtNs,
+		Policy: &command.Proposal{Change: change.Change, Number: change.Number, Undo: change.Undo},
+	}
+}
+
+// takePolicyChange ends the proposal about the rules or settings, and returns it, or nil if there is none.
+func (a *applier) takePolicyChange(s *command.Standing, policy string) (*command.Proposal, error) {
+	kind := policyProposalKind(policy)
+	open, err := a.findProposal(s, kind, anyObject)
+	a.endProposal(s, kind, anyObject)
+	return proposalOf(open), err
+}
+
+// discardPolicyChange keeps the proposed version in the history, as lapsed.
+func (a *applier) discardPolicyChange(open *command.OpenProposal) error {
+	s, err := db.Load[command.Standing](a, table.PolicyStatuses, table.Key(a.Tenant, open.Kind))
+	if err != nil {
+		return err
+	}
+	if u := FindUnpublished(s, open.Policy.GetChange()); u != nil {
+		u.Lapsed = true
+	}
+	a.endProposal(s, kindOf(open), anyObject)
+	return a.savePolicyStatus(open.Kind, s)
 }
 
 // FindUnpublished returns what became of a proposed change, or nil if its version was active at some time or the
@@ -142,13 +188,15 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	if err != nil {
 		return err
 	}
-	next := s.Waiting
+	next, err := a.takePolicyChange(s, p.Kind)
+	if err != nil {
+		return err
+	}
 	if next == nil || next.Change != p.Change {
 		return rule.Refuse(NoChange)
 	}
 	a.Answer.Id = strconv.FormatUint(next.Number, 10)
 	acts := actionsForKind(p.Kind)
-	s.Waiting = nil
 	if !p.Approve {
 		if u := FindUnpublished(s, next.Change); u != nil {
 			u.Withdrawn = next.By.GetId() == a.Actor.GetId()
@@ -311,7 +359,10 @@ func (v *View) PolicyStatus(tenant, kind string) (*command.Standing, error) {
 	if errors.Is(err, ErrNotFound) {
 		return &command.Standing{}, nil
 	}
-	return s, err
+	if err != nil {
+		return nil, err
+	}
+	return s, showProposals(v, s, tenant, anyObject, policyProposalKind(kind))
 }
 
 // Policy returns one version of a tenant's rules or settings.

@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"gatehouse/store/audit"
@@ -62,17 +63,8 @@ func hasProposerLeft(r db.Reader, tenant string, p *command.Proposal) (bool, err
 	return c.GetRevokedNs() != 0 || u.GetDisabledNs() != 0 || u.GetLapsedNs() != 0 && u.LapsedNs >= p.AtNs, errors.Join(err1, err2)
 }
 
-// isPending reports whether p exists and can still be approved.
-func (v *View) isPending(kind ProposalKind, tenant string, p *command.Proposal) bool {
-	if p == nil {
-		return false
-	}
-	why, err := lapseOf(v, kind, tenant, p, v.Time())
-	return why == "" && err == nil // the approval reports a damaged row
-}
-
 // hasAdministratorLeft reports whether a platform administrator was revoked or disabled, or has lost the role.
-// Model steps and requests on tenants check it on every read, at every version.
+// Requests on tenants check it on every read, at every version.
 func hasAdministratorLeft(r db.Reader, tenant string, by *command.Actor) (bool, error) {
 	k := table.Key(tenant, by.GetId())
 	if c, err := db.Load[command.Client](r, table.Clients, k); !errors.Is(err, ErrNotFound) {
@@ -95,17 +87,17 @@ func liveTenantIDs(r db.Scanner) (ids []string) {
 	return slices.DeleteFunc(ids, func(tenant string) bool { return rule.IsTenantDeleted(r, tenant) })
 }
 
-// proposalsToSweep returns the stored proposals of the kinds that have this rule, tenant by tenant.
-func proposalsToSweep(r db.Scanner, rule sweepRule, tenantIDs ...string) (all []Pending, _ error) {
-	kinds := slices.DeleteFunc(ProposalKinds(), func(kind ProposalKind) bool { return kind.Spec().sweep != rule })
-	for _, tenant := range tenantIDs {
-		for _, kind := range kinds {
-			found, err := kind.Spec().find(r, tenant)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, found...)
+// allProposals returns the proposals of all tenants, lapsed or not.
+func allProposals(r db.Scanner) (all []*command.OpenProposal, _ error) {
+	if rule.IsLegacy(r, sinceProposalTable) {
+		return legacyProposalsToSweep(r)
+	}
+	for _, tenant := range liveTenantIDs(r) {
+		own, err := openProposals(r, tenant)
+		if err != nil {
+			return nil, err
 		}
+		all = append(all, own...)
 	}
 	return all, nil
 }
@@ -116,58 +108,95 @@ func (a *applier) dropLapsedProposals() error {
 		return nil
 	}
 
-	ofTenants, err := proposalsToSweep(a, sweptPerTenant, liveTenantIDs(a)...)
+	all, err := allProposals(a)
 	if err != nil {
 		return err
 	}
-	ofCluster, err := proposalsToSweep(a, sweptOnce, "")
-	if err != nil {
-		return err
-	}
-
-	for _, tenant := range liveTenantIDs(a) {
-		held, err := heldProposals(a, tenant)
-		if err != nil {
-			return err
-		}
-		ofTenants = append(ofTenants, held...)
-	}
-
-	for _, p := range ofTenants {
-		if err := a.dropIfLapsed(p, p.Home); err != nil {
-			return err
-		}
-	}
-	for _, p := range ofCluster {
-		if err := a.dropIfLapsed(p, audit.System); err != nil {
+	for _, open := range all {
+		if err := a.dropIfLapsed(open); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *applier) dropIfLapsed(p Pending, log string) error {
-	why, err := lapseOf(a, p.Kind, p.Home, p.Proposal, a.MonotonicTime())
+func (a *applier) dropIfLapsed(open *command.OpenProposal) error {
+	kind := kindOf(open)
+	why, err := lapseOf(a, kind, open.Home, proposalOf(open), a.MonotonicTime())
 	if err != nil || why == "" {
 		return err
 	}
 
 	defer func(own string) { a.Tenant = own }(a.Tenant)
-	a.Tenant = p.Home
-	if err := p.drop(a); err != nil {
+	a.Tenant = open.Home
+	if err := a.discardProposal(open); err != nil {
 		return err
 	}
 
+	log := open.Home
+	if kind.Spec().isOfCluster {
+		log = audit.System
+	}
+	objectType, objectID := auditObjectOf(open)
 	_, err = eventlog.Append(&a.Context, log, &command.Event{
 		Id:         a.DeriveEventID(0),
 		Action:     string(audit.ConfigLapse),
-		ObjectType: p.auditType,
-		ObjectId:   p.auditID,
+		ObjectType: objectType,
+		ObjectId:   objectID,
 		Result:     string(audit.OK),
 		Reason:     why,
-		Facts:      map[string]string{"proposed_by": p.Proposal.By.GetId()},
+		Facts:      map[string]string{"proposed_by": open.By.GetId()},
 	})
 	return err
+}
+
+// discardProposal removes a proposal of the applier's tenant that will never take effect, with its draft if it has one.
+func (a *applier) discardProposal(open *command.OpenProposal) error {
+	switch kindOf(open) {
+	case ProposedRules, ProposedSettings:
+		return a.discardPolicyChange(open)
+	case ProposedTrust:
+		return a.discardTrustVersion()
+	case ProposedListVersion:
+		return a.discardListVersion(open.Object)
+	case ProposedImport:
+		a.endProposal(nil, ProposedImport, open.Object)
+		a.Del(table.CustomerImports, table.Key(a.Tenant, open.Object))
+		return nil
+	}
+	return a.removeProposal(open)
+}
+
+// removeProposal is endProposal for a rule that changes nothing else in the proposal's row.
+func (a *applier) removeProposal(open *command.OpenProposal) error {
+	if rule.IsLegacy(a, sinceProposalTable) {
+		return a.removeLegacyProposal(open)
+	}
+	a.Del(table.Proposals, keyOfProposal(open))
+	return nil
+}
+
+// auditObjectOf returns what the event of a lapse names: the same as the event that has proposed it.
+func auditObjectOf(open *command.OpenProposal) (objectType, id string) {
+	switch kindOf(open) {
+	case ProposedRules, ProposedSettings:
+		return open.Kind, strconv.FormatUint(open.Policy.GetNumber(), 10)
+	case ProposedRetention:
+		return "retention", open.Home
+	case ProposedTrust, ProposedBackup:
+		return open.Kind, open.Object
+	case ProposedListVersion, ProposedListUndo:
+		return "list", open.Version
+	case ProposedDetachment, ProposedUserDeletion:
+		return "deletion", open.Object
+	case ProposedDismissal:
+		return "finding", open.Object
+	case ProposedImport, ProposedImportUndo:
+		return "import", open.Object
+	case ProposedCanary, ProposedModelPromotion:
+		return "models", open.Step.GetStep()
+	}
+	return "proposal", proposalID(open)
 }
 
 // voidLapsedVotes voids the votes on a case if one of the voters has left. Votes do not expire, because a case has its

@@ -90,7 +90,7 @@ func (a *applier) classify(payload proto.Message) (act, error) {
 // dropOvertaken drops the proposal about an object that the command has changed in a way that its approver would not see: a
 // credential has a new holder, or somebody has asked for the opposite. It reports whether there was one.
 func (a *applier) dropOvertaken(kind ProposalKind, object string) bool {
-	key := proposalKey(a.Tenant, kind, object)
+	key := table.Key(a.Tenant, kind.Spec().Name, object)
 	if a.Get(table.Proposals, key) == nil {
 		return false
 	}

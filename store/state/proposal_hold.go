@@ -18,9 +18,6 @@ import (
 // person's command is held in the table of proposals, and takes effect when a second person sends the same. So the rule
 // checks the act against the state of that time, and nothing is half done in between.
 
-// MaxProposals limits the open proposals of a tenant, because each TICK reads them all.
-const MaxProposals = 500
-
 // heldError says that a command must wait for a second person.
 type heldError struct {
 	act
@@ -92,7 +89,7 @@ func (a *applier) requireApproval(kind ProposalKind, object string) error {
 	}
 	a.approver = a.Actor
 	rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
-	a.Del(table.Proposals, proposalKey(home, kind, object))
+	a.Del(table.Proposals, keyOfProposal(open))
 	return nil
 }
 
@@ -101,8 +98,13 @@ func (a *applier) homeOfActor() string {
 	if a.Tenant != "" {
 		return a.Tenant
 	}
+	return a.homeOf(a.Actor)
+}
+
+// homeOf returns the tenant of a credential, or "" if none has it.
+func (a *applier) homeOf(actor *command.Actor) string {
 	for _, tenant := range liveTenantIDs(a) {
-		key := table.Key(tenant, a.Actor.GetId())
+		key := table.Key(tenant, actor.GetId())
 		if a.Get(table.Clients, key) != nil || a.Get(table.Users, key) != nil {
 			return tenant
 		}
@@ -112,7 +114,7 @@ func (a *applier) homeOfActor() string {
 
 // proposalOfSameCommand returns the open proposal that holds the command that is being applied, or nil.
 func (a *applier) proposalOfSameCommand(held heldError) (*command.OpenProposal, error) {
-	open, err := db.LoadOptional[command.OpenProposal](a, table.Proposals, proposalKey(held.home, held.kind, held.object))
+	open, err := db.LoadOptional[command.OpenProposal](a, table.Proposals, table.Key(held.home, held.kind.Spec().Name, held.object))
 	if open.GetHeld().GetType() != a.Type || !bytes.Equal(open.Held.Payload, a.Payload) {
 		return nil, err
 	}
@@ -129,20 +131,14 @@ func (a *applier) hold(held heldError, events []*command.Event) error {
 		return err
 	}
 	if open == nil {
-		open = &command.OpenProposal{
-			Kind:   held.kind.Spec().Name,
-			Home:   held.home,
-			Object: held.object,
-			By:     a.Actor,
-			AtNs:   a.MonotonicTime(),
-			Held:   &command.Command{Type: a.Type, Id: a.Id, Payload: a.Payload, Events: events},
-		}
+		open = a.newProposal(held.kind, held.home, held.object)
+		open.Held = &command.Command{Type: a.Type, Id: a.Id, Payload: a.Payload, Events: events}
 		if err := a.storeProposal(open); err != nil {
 			return err
 		}
 	}
 
-	a.answerWithProposal(pendingHeld(held.kind, open).id())
+	a.answerWithProposal(proposalID(open))
 	first := events[0]
 	a.Events = []*command.Event{{
 		Id:         first.Id,
@@ -168,12 +164,12 @@ func (a *applier) answerWithProposal(id string) {
 func (a *applier) rejectProposal(p *command.RejectProposal) error {
 	home := a.homeOfActor()
 	all, err := openProposals(a, home)
-	for _, one := range all {
-		if one.id() == p.Id && one.drop != nil {
-			rule.AddFact(a.Events[0], "kind", one.Kind.Spec().Name)
-			rule.AddFact(a.Events[0], "proposed_by", one.Proposal.By.GetId())
+	for _, open := range all {
+		if proposalID(open) == p.Id {
+			rule.AddFact(a.Events[0], "kind", open.Kind)
+			rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
 			a.Answer.Id = p.Id
-			return one.drop(a)
+			return a.discardProposal(open)
 		}
 	}
 	return cmp.Or(err, rule.Refuse(NoChange))

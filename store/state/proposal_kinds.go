@@ -13,7 +13,7 @@ import (
 // being registered here. The console, the API and the command line list what waits from this register.
 type ProposalKind int
 
-// The kinds of proposal. Lapses are logged in this order, so a new kind goes last.
+// The kinds of proposal. The state stores their names, not these numbers.
 const (
 	ProposedRules ProposalKind = iota + 1
 	ProposedSettings
@@ -81,20 +81,11 @@ type ProposalSpec struct {
 	earlyTTL    time.Duration // before sinceProposalLife, when most kinds do not expire
 	ownApproval Refusal       // the answer if the proposer tries to approve
 
-	// One of these returns the stored proposals, lapsed or not. Kinds that share rows share the function.
-	find       func(r db.Scanner, tenant string) ([]Pending, error)
+	isOfCluster bool // any tenant's platform administrator may propose it, and the system log has its events
+
+	// findInCase is set for votes and judgements, which stay in their case. It returns them, lapsed or not.
 	findInCase func(r db.Scanner, c *command.Case) ([]Pending, error)
-	sweep      sweepRule
 }
-
-// sweepRule says how dropLapsedProposals reaches a kind. Without one, a lapsed proposal stays until its row next changes.
-type sweepRule int
-
-const (
-	sweptPerTenant    sweepRule = iota + 1
-	sweptOnce                   // it belongs to the cluster
-	sweptWithPrevious           // the kind before it has the same find
-)
 
 // untilDecided is the TTL of votes. A case has its own deadline, and due diligence can take weeks.
 const untilDecided time.Duration = 0
@@ -112,8 +103,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "approveRules",
 			command:     "gatehouse rules approve {args}",
 			ownApproval: OwnChange,
-			find:        pendingRules,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedSettings:
 		return ProposalSpec{
@@ -125,8 +114,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "approveSettings",
 			command:     "gatehouse settings approve {args}",
 			ownApproval: OwnChange,
-			find:        pendingSettings,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedRetention:
 		return ProposalSpec{
@@ -138,8 +125,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "approveRetention",
 			command:     "gatehouse retention approve {args}",
 			ownApproval: SamePerson,
-			find:        pendingRetention,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedTrust:
 		return ProposalSpec{
@@ -151,8 +136,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "approveTrust",
 			command:     "gatehouse trust approve {args}",
 			ownApproval: OwnChange,
-			find:        pendingTrust,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedListVersion:
 		return ProposalSpec{
@@ -163,8 +146,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "activateList",
 			command:     "gatehouse lists activate {args}",
 			ownApproval: SecondPerson,
-			find:        pendingLists,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedListUndo:
 		return ProposalSpec{
@@ -176,8 +157,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			command:     "gatehouse lists undo {args}",
 			earlyTTL:    24 * time.Hour,
 			ownApproval: SecondPerson,
-			find:        pendingLists,
-			sweep:       sweptWithPrevious,
 		}
 	case ProposedDetachment:
 		return ProposalSpec{
@@ -190,8 +169,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			command:     "gatehouse approvals approve {id}",
 			Role:        "compliance",
 			ownApproval: OwnChange,
-			find:        pendingDeletions,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedUserDeletion:
 		return ProposalSpec{
@@ -203,8 +180,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Body:        `{"step":"approve"}`,
 			command:     "gatehouse approvals approve {id}",
 			ownApproval: OwnChange,
-			find:        pendingDeletions,
-			sweep:       sweptWithPrevious,
 		}
 	case ProposedImport:
 		return ProposalSpec{
@@ -215,8 +190,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "changeCustomerImport",
 			command:     "gatehouse customers import FILE --approve",
 			ownApproval: OwnChange,
-			find:        pendingCustomerImports,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedImportUndo:
 		return ProposalSpec{
@@ -227,8 +200,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "changeCustomerImport",
 			command:     "gatehouse customers undo-import {args} --approve",
 			ownApproval: OwnChange,
-			find:        pendingCustomerImports,
-			sweep:       sweptWithPrevious,
 		}
 	case ProposedCanary:
 		return ProposalSpec{
@@ -239,8 +210,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "canaryModels",
 			command:     "gatehouse models canary {args}",
 			ownApproval: OwnChange,
-			find:        pendingModelStep,
-			sweep:       sweptOnce,
+			isOfCluster: true,
 		}
 	case ProposedModelPromotion:
 		return ProposalSpec{
@@ -251,8 +221,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "promoteModels",
 			command:     "gatehouse models promote",
 			ownApproval: OwnChange,
-			find:        pendingModelStep,
-			sweep:       sweptWithPrevious,
+			isOfCluster: true,
 		}
 	case ProposedBackup:
 		return ProposalSpec{
@@ -264,8 +233,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "approveBackupChange",
 			command:     "gatehouse backup approve {args}",
 			ownApproval: OwnChange,
-			find:        pendingBackup,
-			sweep:       sweptOnce,
+			isOfCluster: true,
 		}
 	case ProposedTenantDeletion:
 		return ProposalSpec{
@@ -278,7 +246,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			command:     "gatehouse tenant approve {args}", // without --yes, it names the tenant and asks for that
 			earlyTTL:    ProposalTTL,
 			ownApproval: OwnChange,
-			find:        pendingTenantRequests,
+			isOfCluster: true,
 		}
 	case ProposedTenantExport:
 		return ProposalSpec{
@@ -291,7 +259,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			command:     "gatehouse tenant approve {args}",
 			earlyTTL:    ProposalTTL,
 			ownApproval: OwnChange,
-			find:        pendingTenantRequests,
+			isOfCluster: true,
 		}
 	case ProposedTimeReset:
 		return ProposalSpec{
@@ -302,7 +270,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Approve:     "resetTime",
 			command:     "gatehouse cluster reset-time",
 			ownApproval: OwnChange,
-			find:        pendingTimeReset,
+			isOfCluster: true,
 		}
 	case ProposedDecision:
 		return ProposalSpec{
@@ -354,8 +322,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Role:        "compliance",
 			command:     "gatehouse case dismiss-finding {args} --reason-file FILE",
 			ownApproval: OwnChange,
-			find:        pendingDismissals,
-			sweep:       sweptPerTenant,
 		}
 	case ProposedVouching:
 		return heldKind("vouching", "Let a key vouch for selfies", "setClientLimits")
@@ -429,6 +395,16 @@ func ProposalKinds() (all []ProposalKind) {
 		all = append(all, kind)
 	}
 	return all
+}
+
+// kindOf returns the kind of a stored proposal, or 0 if none has its name.
+func kindOf(open *command.OpenProposal) ProposalKind {
+	for kind := ProposedRules; kind < endOfProposalKinds; kind++ {
+		if kind.Spec().Name == open.Kind {
+			return kind
+		}
+	}
+	return 0
 }
 
 // countsInTrials reports whether the kind takes two people also where proposals take effect at once. Judging a case does.

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -18,13 +17,6 @@ func TestEveryKindOfProposalIsRegistered(t *testing.T) {
 
 		if spec.findInCase == nil {
 			assert.Positive(t, spec.TTL, "give %s a deadline", spec.Name)
-		}
-		if kind != ProposedStandbyPromotion && !spec.IsHeld {
-			assert.NotEqual(t, spec.find == nil, spec.findInCase == nil, "give %s either find or findInCase", spec.Name)
-		}
-		if spec.sweep == sweptWithPrevious {
-			previous := (kind - 1).Spec()
-			assert.Equal(t, reflect.ValueOf(previous.find).Pointer(), reflect.ValueOf(spec.find).Pointer(), "the find of %s", spec.Name)
 		}
 	}
 }

@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
-	"slices"
+	"fmt"
+	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -13,26 +17,37 @@ import (
 	"gatehouse/store/state/table"
 )
 
-func proposalKey(home string, kind ProposalKind, object string) []byte {
-	return table.Key(home, kind.Spec().Name, object)
+// All proposals outside cases are in one table, under the proposer's tenant, their kind and their object. The rules pass the row
+// that a proposal would change, because earlier versions keep it there (legacy_proposals.go).
+
+// sinceProposalTable is the version from which the table exists.
+const sinceProposalTable = 9
+
+// MaxProposals limits a tenant's open proposals of one kind, because each TICK reads them all. A flood of one kind thus
+// blocks no other.
+const MaxProposals = 500
+
+// anyObject matches every object, for the kinds of which only one proposal can be open.
+const anyObject = ""
+
+// newProposal returns the actor's proposal, made now.
+func (a *applier) newProposal(kind ProposalKind, home, object string) *command.OpenProposal {
+	return &command.OpenProposal{Kind: kind.Spec().Name, Home: home, Object: object, By: a.Actor, AtNs: a.MonotonicTime()}
 }
 
-func proposalOf(open *command.OpenProposal) *command.Proposal {
-	return &command.Proposal{By: open.By, AtNs: open.AtNs}
-}
-
-// id returns the id by which people approve or reject a proposal. One that replaces it has another, so nobody
-// approves what they have not seen.
-func (p Pending) id() string {
-	parts := table.Key(p.Home, p.Kind.Spec().Name, p.Object, p.args, p.Held.GetId(), table.Uint64Key(uint64(p.Proposal.AtNs)))
-	return id.FromHash(id.Proposal, sha256.Sum256(parts))
+// propose stores a proposal about row, which the caller then stores too.
+func (a *applier) propose(row proto.Message, open *command.OpenProposal) error {
+	if rule.IsLegacy(a, sinceProposalTable) {
+		return addLegacyProposal(row, open)
+	}
+	return a.storeProposal(open)
 }
 
 // storeProposal stores a proposal, in place of any other of its kind about its object.
 func (a *applier) storeProposal(open *command.OpenProposal) error {
-	key := table.Key(open.Home, open.Kind, open.Object)
+	key := keyOfProposal(open)
 	others := 0
-	a.Scan(table.Proposals, table.TenantPrefix(open.Home), nil, func(k, _ []byte) bool {
+	a.Scan(table.Proposals, table.Key(open.Home, open.Kind, ""), nil, func(k, _ []byte) bool {
 		if !bytes.Equal(k, key) {
 			others++
 		}
@@ -44,63 +59,128 @@ func (a *applier) storeProposal(open *command.OpenProposal) error {
 	return a.Store(table.Proposals, key, open)
 }
 
-// heldProposals returns the commands that a tenant's people have proposed, lapsed or not.
-func heldProposals(r db.Scanner, home string) (all []Pending, err error) {
+// findProposal returns the proposal of a kind about row, lapsed or not, or nil.
+func (a *applier) findProposal(row proto.Message, kind ProposalKind, object string) (*command.OpenProposal, error) {
+	return findProposal(a, row, a.Tenant, kind, object)
+}
+
+func findProposal(r db.Scanner, row proto.Message, tenant string, kind ProposalKind, object string) (*command.OpenProposal, error) {
+	if rule.IsLegacy(r, sinceProposalTable) {
+		return findLegacyProposal(row, tenant, kind, object), nil
+	}
+	if key := findProposalKey(r, tenant, kind, object); key != nil {
+		return loadProposal(r, key)
+	}
+	return nil, nil
+}
+
+// endProposal removes the proposal of a kind about row, if there is one. The caller then stores row.
+func (a *applier) endProposal(row proto.Message, kind ProposalKind, object string) {
+	if rule.IsLegacy(a, sinceProposalTable) {
+		clearLegacyProposal(row, kind, object)
+	} else if key := findProposalKey(a, a.Tenant, kind, object); key != nil {
+		a.Del(table.Proposals, key)
+	}
+}
+
+// findProposalKey ignores tenant for a kind that belongs to the cluster, because any tenant's administrator may have proposed it.
+func findProposalKey(r db.Scanner, tenant string, kind ProposalKind, object string) (key []byte) {
+	spec := kind.Spec()
+	prefix := table.Key(tenant, spec.Name, object)
+	if spec.isOfCluster {
+		prefix = nil
+	}
+
+	r.Scan(table.Proposals, prefix, nil, func(k, _ []byte) bool {
+		parts := table.SplitKey(k, 3)
+		isAboutObject := object == anyObject || parts[2] == object
+		if parts[1] == spec.Name && isAboutObject && !rule.IsTenantDeleted(r, parts[0]) {
+			key = bytes.Clone(k)
+		}
+		return key == nil
+	})
+	return key
+}
+
+func keyOfProposal(open *command.OpenProposal) []byte {
+	return table.Key(open.Home, open.Kind, open.Object)
+}
+
+func loadProposal(r db.Reader, key []byte) (*command.OpenProposal, error) {
+	open, err := db.Load[command.OpenProposal](r, table.Proposals, key)
+	if err == nil && kindOf(open) == 0 {
+		return nil, db.CorruptRowError(table.Proposals, key, errors.New("unknown kind of proposal"))
+	}
+	return open, err
+}
+
+// openProposals returns all that a tenant's people have proposed outside cases, lapsed or not.
+func openProposals(r db.Scanner, home string) (all []*command.OpenProposal, err error) {
+	if rule.IsLegacy(r, sinceProposalTable) {
+		return legacyProposalsFrom(r, home)
+	}
 	r.Scan(table.Proposals, table.TenantPrefix(home), nil, func(k, _ []byte) bool {
-		var p Pending
-		if p, err = loadHeldProposal(r, k); err == nil {
-			all = append(all, p)
+		var open *command.OpenProposal
+		if open, err = loadProposal(r, k); err == nil {
+			all = append(all, open)
 		}
 		return err == nil
 	})
 	return all, err
 }
 
-func loadHeldProposal(r db.Reader, key []byte) (Pending, error) {
-	open, err := db.Load[command.OpenProposal](r, table.Proposals, key)
-	if err != nil {
-		return Pending{}, err
+// proposalOf returns who has proposed something and when, or nil for nil.
+func proposalOf(open *command.OpenProposal) *command.Proposal {
+	if open == nil {
+		return nil
 	}
-	kinds := ProposalKinds()
-	i := slices.IndexFunc(kinds, func(kind ProposalKind) bool { return kind.Spec().Name == open.Kind })
-	if i < 0 || open.Held == nil {
-		return Pending{}, db.CorruptRowError(table.Proposals, key, errors.New("invalid proposal"))
-	}
-	return pendingHeld(kinds[i], open), nil
+	policy := open.GetPolicy()
+	return &command.Proposal{Change: policy.GetChange(), Number: policy.GetNumber(), Undo: policy.GetUndo(), By: open.By, AtNs: open.AtNs}
 }
 
-func pendingHeld(kind ProposalKind, open *command.OpenProposal) Pending {
-	p := Pending{
-		Kind:      kind,
-		Proposal:  proposalOf(open),
-		Home:      open.Home,
-		Object:    open.Object,
-		Held:      open.Held,
-		auditType: "proposal",
-		drop: func(a *applier) error {
-			a.Del(table.Proposals, proposalKey(open.Home, kind, open.Object))
-			return nil
-		},
-	}
-	p.auditID = p.id()
-	return p
+// proposalID returns the id by which people approve or reject a proposal. One that replaces it has another, so nobody
+// approves what they have not seen.
+func proposalID(open *command.OpenProposal) string {
+	parts := table.Key(open.Home, open.Kind, open.Object, argumentsOf(open), open.Held.GetId(), table.Uint64Key(uint64(open.AtNs)))
+	return id.FromHash(id.Proposal, sha256.Sum256(parts))
 }
 
-// openProposals returns all that a tenant's people have proposed outside cases, lapsed or not.
-func openProposals(r db.Scanner, home string) ([]Pending, error) {
-	all, err := heldProposals(r, home)
-	if err != nil {
-		return nil, err
+// argumentsOf returns the arguments of the command that approves a proposal, or "" if they are just its object.
+func argumentsOf(open *command.OpenProposal) string {
+	switch {
+	case open.Periods != nil:
+		return PeriodFlags(open.Periods)
+	case open.Version != "":
+		return open.Object + " " + open.Version
+	case open.Request != nil:
+		return open.Object + " " + open.Request.Id
+	case open.Step.GetBudgetNs() != 0:
+		return fmt.Sprintf("--percent %d --p95 %s", open.Step.Percent, time.Duration(open.Step.BudgetNs))
+	case open.Step != nil:
+		return "--percent " + strconv.Itoa(int(open.Step.Percent))
 	}
-	for _, kind := range ProposalKinds() {
-		if kind.Spec().find == nil {
-			continue
+	return ""
+}
+
+// checkProposals checks that each proposal is stored under its own key, and that the draft which it names still exists.
+func (c *checker) checkProposals(tenant string) error {
+	return c.EachRow(table.Proposals, table.TenantPrefix(tenant), func(k, v []byte) error {
+		open := &command.OpenProposal{}
+		if ok, err := c.Decode(table.Proposals, k, v, open); !ok {
+			return err
 		}
-		found, err := kind.Spec().find(r, home)
-		if err != nil {
-			return nil, err
+
+		isValid := kindOf(open) != 0 && bytes.Equal(keyOfProposal(open), k)
+		switch kindOf(open) {
+		case ProposedTrust:
+			isValid = isValid && rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant).GetTrustWaiting().GetId() == open.Object
+		case ProposedListVersion:
+			isValid = isValid && rule.LoadOrNil[command.List](c, table.Lists, tenant, open.Object).GetWaiting().GetId() == open.Version
+		case ProposedListUndo:
+			isValid = isValid && rule.LoadOrNil[command.List](c, table.Lists, tenant, open.Object).GetActive().GetId() == open.Version
+		case ProposedImport:
+			isValid = isValid && rule.LoadOrNil[command.CustomerImport](c, table.CustomerImports, tenant, open.Object).GetState() == ImportProposed
 		}
-		all = append(all, slices.DeleteFunc(found, func(p Pending) bool { return p.Kind != kind || p.Home != home })...)
-	}
-	return all, nil
+		return c.Expect(isValid, "proposal", table.DescribeRow(table.Proposals, k), "the proposal does not match its key, or what it names is gone")
+	})
 }

@@ -25,7 +25,11 @@ func proposalKinds() map[string]proposalKind {
 			return func() *command.Command { return w.command(command.Type_SETTLE_POLICY, "ten_a", p) }
 		},
 		"retention": func(w *world, as func(*command.Command) *command.Command) func() *command.Command {
-			w.ok(w.keep("cli_first", &command.SetRetention{Periods: &command.Periods{Pictures: 60, Templates: 60, Results: 60}}))
+			var firstApplyAtOnce bool
+			w.view(func(v *state.View) { firstApplyAtOnce = v.HasSafeDefaults() })
+			if firstApplyAtOnce {
+				w.ok(w.keep("cli_first", &command.SetRetention{Periods: &command.Periods{Pictures: 60, Templates: 60, Results: 60}}))
+			}
 			periods := &command.Periods{Pictures: 1, Templates: 1, Results: 60}
 			w.ok(as(w.command(command.Type_SET_RETENTION, "ten_a", &command.SetRetention{Periods: periods})))
 			return func() *command.Command {
@@ -77,6 +81,33 @@ func TestProposalsLapse(t *testing.T) {
 			}
 			assert.Empty(t, w.waitingProposals(), "%s, %s: the list after the approval", kind, what)
 		}
+	}
+}
+
+func TestFinalisingKeepsWhatIsProposed(t *testing.T) {
+	for kind, propose := range proposalKinds() {
+		w := foundedAt(t, 8)
+		for _, id := range []string{"cli_first", "cli_second"} {
+			w.ok(w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)}))
+		}
+		approve := propose(w, func(cmd *command.Command) *command.Command { return by("cli_first", cmd) })
+		before := w.waitingProposals()
+		require.Len(t, before, 1, "%s: the list before finalising", kind)
+
+		w.ok(w.finalise(command.Version))
+		after := w.waitingProposals()
+		require.Len(t, after, 1, "%s: the list after finalising", kind)
+		assert.Equal(t, before[0].ID, after[0].ID, "%s: the id", kind)
+		assert.Equal(t, before[0].ExpiresNs, after[0].ExpiresNs, "%s: the deadline", kind)
+		assert.Equal(t, before[0].Command(), after[0].Command(), "%s: the command", kind)
+		w.view(func(v *state.View) {
+			stray, err := v.ProposalsOutsideTheTable()
+			require.NoError(t, err)
+			assert.Empty(t, stray, "%s: proposals outside the table", kind)
+		})
+
+		w.ok(by("cli_second", approve()))
+		assert.Empty(t, w.waitingProposals(), "%s: the list after the approval", kind)
 	}
 }
 

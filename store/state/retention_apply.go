@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -60,28 +61,35 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 	if err != nil {
 		return err
 	}
+	open, err := a.findProposal(r, ProposedRetention, anyObject)
+	if err != nil {
+		return err
+	}
+
+	next := cmp.Or(open.GetPeriods(), r.Next)
 	switch {
 	case p.Withdraw:
-		if r.Next == nil {
+		if next == nil {
 			return rule.Refuse(NoProposal)
 		}
-		a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
-		clearProposal(r)
+		a.cancelNextPeriods(r)
 	case !areValidPeriods(p.Periods):
 		return rule.Refuse(Malformed)
 	case p.Approve:
 		switch {
-		case r.Next == nil && hasSafeDefaults(a) && proto.Equal(r.Periods, p.Periods): // they have needed no approval
+		case next == nil && hasSafeDefaults(a) && proto.Equal(r.Periods, p.Periods): // they have needed no approval
 			a.Events = nil
 			return nil
-		case !proto.Equal(r.Next, p.Periods): // withdrawn or replaced in the meantime
+		case !proto.Equal(next, p.Periods): // withdrawn or replaced in the meantime
 			return rule.Refuse(NoProposal)
-		case r.FromNs != 0:
+		case open == nil:
 			return rule.Refuse(ProposalPending)
 		}
-		if err := a.requireFourEyes(ProposedRetention, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs}); err != nil {
+		if err := a.requireFourEyes(ProposedRetention, proposalOf(open)); err != nil {
 			return err
 		}
+		a.endProposal(r, ProposedRetention, anyObject)
+		setNextPeriods(r, open)
 		r.ApprovedBy, r.FromNs = a.Actor, a.MonotonicTime()+int64(ShorteningDelay)
 		a.Put(table.Deadlines, periodsDeadlineKey(a.Tenant, r), nil)
 	default:
@@ -102,24 +110,33 @@ func (a *applier) loadOwnRetention() (*command.Retention, error) {
 // proposePeriods proposes periods, and activates them if they delete nothing sooner. undo is the request that has
 // chosen them, if any.
 func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo *command.UndoRetention) error {
+	other, err := a.findProposal(r, ProposedRetention, anyObject)
 	was := r.Periods
 	switch {
-	case r.Next != nil:
+	case err != nil:
+		return err
+	case other != nil || r.Next != nil:
 		return rule.Refuse(ProposalPending)
 	case proto.Equal(was, p):
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
-	r.Next = p
-	r.ProposedBy = a.Actor
-	r.ProposedNs = a.MonotonicTime()
-	r.Undo = undo
+
+	open := a.newProposal(ProposedRetention, a.Tenant, "")
+	open.Periods = p
+	open.Undo = undo
 	switch {
 	case was != nil && !ExtendsAnyPeriod(was, p):
+		setNextPeriods(r, open)
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
 	case isFree(a, a.Tenant), was == nil && a.hasNobody():
+		setNextPeriods(r, open)
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
 		r.Looked = ""
+	default:
+		if err := a.propose(r, open); err != nil {
+			return err
+		}
 	}
 	return a.Store(table.Retentions, table.Key(a.Tenant), r)
 }
@@ -133,7 +150,21 @@ func periodsDeadlineKey(tenant string, r *command.Retention) []byte {
 	return rule.DeadlineKey(r.FromNs, deadlineShorten, &command.Session{Tenant: tenant})
 }
 
-func clearProposal(r *command.Retention) {
+// cancelNextPeriods drops the periods that are proposed, or approved and not yet in force.
+func (a *applier) cancelNextPeriods(r *command.Retention) {
+	a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
+	a.endProposal(r, ProposedRetention, anyObject)
+	clearNextPeriods(r)
+}
+
+func setNextPeriods(r *command.Retention, open *command.OpenProposal) {
+	r.Next = open.Periods
+	r.Undo = open.Undo
+	r.ProposedBy = open.By
+	r.ProposedNs = open.AtNs
+}
+
+func clearNextPeriods(r *command.Retention) {
 	r.Next, r.ProposedBy, r.ProposedNs, r.ApprovedBy, r.FromNs, r.Undo = nil, nil, 0, nil, 0, nil
 }
 
@@ -184,7 +215,18 @@ func longerPeriods(p, q *command.Periods) *command.Periods {
 }
 
 // Retention returns a tenant's retention settings. Periods is nil if nothing is deleted automatically.
-func (v *View) Retention(tenant string) (*command.Retention, error) { return LoadRetention(v, tenant) }
+func (v *View) Retention(tenant string) (*command.Retention, error) {
+	return RetentionWithProposal(v, tenant)
+}
+
+// RetentionWithProposal is LoadRetention for reading only. Next also holds periods that are merely proposed.
+func RetentionWithProposal(r db.Scanner, tenant string) (*command.Retention, error) {
+	row, err := LoadRetention(r, tenant)
+	if err != nil {
+		return nil, err
+	}
+	return row, showProposals(r, row, tenant, anyObject, ProposedRetention)
+}
 
 func (c *checker) checkRetention(tenant string) error {
 	return c.EachRow(table.Retentions, table.Key(tenant), func(k, b []byte) error {

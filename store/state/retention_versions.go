@@ -94,6 +94,6 @@ func (a *applier) activatePeriods(tenant, event string, r *command.Retention) *c
 		r.Versions = appendVersion(all, v)
 	}
 	r.Periods = r.Next
-	clearProposal(r)
+	clearNextPeriods(r)
 	return e
 }

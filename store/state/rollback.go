@@ -273,8 +273,7 @@ func (a *applier) KeepLongerPeriods(n *command.Periods) (*command.Periods, error
 	if r == nil {
 		return nil, err
 	}
-	a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
-	clearProposal(r)
+	a.cancelNextPeriods(r)
 	if p := r.Periods; ExtendsAnyPeriod(n, p) {
 		r.Periods = longerPeriods(p, n)
 	}

@@ -36,7 +36,8 @@ func isValidListName(name string) bool {
 // importList stores a new version next to the active one. If the entries are identical, it only confirms the
 // active version.
 func (a *applier) importList(p *command.ImportList) error {
-	if _, err := a.LoadTenant(); err != nil {
+	t, err := a.LoadTenant()
+	if err != nil {
 		return err
 	}
 	v, u := p.Version, p.Subject
@@ -69,8 +70,7 @@ func (a *applier) importList(p *command.ImportList) error {
 	}
 	v.ImportedBy, v.ImportedNs, v.CheckedNs = a.Actor, a.ProposedAtNs, a.ProposedAtNs
 	v.ActivatedBy, v.ActivatedNs = nil, 0
-	a.DeleteListVersion(l.Waiting)
-	l.Waiting = nil
+	a.dropWaitingVersion(l)
 	if in := l.Active; in != nil && bytes.Equal(in.Sum, v.Sum) {
 		in.CheckedNs, in.PublishedNs = a.ProposedAtNs, max(in.PublishedNs, v.PublishedNs)
 		for _, f := range v.Files {
@@ -86,9 +86,13 @@ func (a *applier) importList(p *command.ImportList) error {
 	if !rule.IsLegacy(a, sinceListHistory) {
 		a.dateContent(l, v)
 	}
-	v.Second = (v.Second || a.losesOwnEntry(l, importLoss(l, v))) && !isFree(a, a.Tenant)
+	v.FirstSanctions = v.FirstSanctions && t.LiveSinceNs != 0 && !t.ScreensElsewhere
+	v.Second = (v.Second || v.FirstSanctions || a.losesOwnEntry(l, importLoss(l, v))) && !isFree(a, a.Tenant)
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
+	if err := a.proposeWaitingVersion(l); err != nil {
+		return err
+	}
 	for _, f := range v.Files {
 		a.Put(table.Blobs, table.Key(f.Blob), table.Key(a.Tenant, l.Name))
 		a.Answer.Named = append(a.Answer.Named, f.Blob)
@@ -97,6 +101,42 @@ func (a *applier) importList(p *command.ImportList) error {
 	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
+	return a.SaveList(l)
+}
+
+// proposeWaitingVersion opens the proposal to activate the waiting version of l, if that takes two people.
+func (a *applier) proposeWaitingVersion(l *command.List) error {
+	if !l.Waiting.GetSecond() {
+		return nil
+	}
+	return a.propose(l, listVersionProposal(l))
+}
+
+// listVersionProposal returns the proposal to activate the waiting version of l, which is its importer's.
+func listVersionProposal(l *command.List) *command.OpenProposal {
+	return &command.OpenProposal{
+		Kind:    ProposedListVersion.Spec().Name,
+		Home:    l.Tenant,
+		Object:  l.Name,
+		By:      l.Waiting.GetImportedBy(),
+		AtNs:    l.Waiting.GetImportedNs(),
+		Version: l.Waiting.GetId(),
+	}
+}
+
+// dropWaitingVersion deletes the waiting version of l, if it has one, with its proposal.
+func (a *applier) dropWaitingVersion(l *command.List) {
+	a.endProposal(l, ProposedListVersion, l.Name)
+	a.DeleteListVersion(l.Waiting)
+	l.Waiting = nil
+}
+
+func (a *applier) discardListVersion(name string) error {
+	l, err := a.loadList(name)
+	if err != nil {
+		return err
+	}
+	a.dropWaitingVersion(l)
 	return a.SaveList(l)
 }
 
@@ -182,7 +222,7 @@ func (a *applier) activateList(p *command.ActivateList) error {
 	case v == nil || v.Id != p.Version:
 		return rule.Refuse(ListChanged)
 	case v.Second || a.losesOwnEntry(l, importLoss(l, v)):
-		if err := a.approveList(ProposedListVersion, l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
+		if err := a.approveList(ProposedListVersion, l, proposalOf(listVersionProposal(l))); err != nil {
 			return err
 		}
 	case !rule.IsLegacy(a, sinceFourEyes):
@@ -191,6 +231,7 @@ func (a *applier) activateList(p *command.ActivateList) error {
 	if !rule.IsLegacy(a, sinceListHistory) {
 		rememberContent(l, l.Before)
 	}
+	a.endProposal(l, ProposedListVersion, l.Name)
 	a.DeleteListVersion(l.Before)
 	l.Before, l.Active, l.Waiting = l.Active, v, nil
 	return a.finishActivation(l)
@@ -211,7 +252,7 @@ func (a *applier) approveList(kind ProposalKind, l *command.List, p *command.Pro
 
 // finishActivation records who activated the current version of l, starts rescreening, and saves the list.
 func (a *applier) finishActivation(l *command.List) error {
-	l.Undo = nil
+	a.endProposal(l, ProposedListUndo, l.Name)
 	if l.Active != nil {
 		l.Active.ActivatedBy, l.Active.ActivatedNs = a.Actor, a.ProposedAtNs
 		a.Answer.Id = l.Active.Id
@@ -279,6 +320,10 @@ func (a *applier) applyListExclusions(without []string, alone *command.Actor) (e
 // request only records a proposal, and the same request from a second person carries it out.
 func (a *applier) undoList(p *command.UndoList) error {
 	l, err := a.loadList(p.List)
+	if err != nil {
+		return err
+	}
+	open, err := a.findProposal(l, ProposedListUndo, l.Name)
 	switch {
 	case err != nil:
 		return err
@@ -291,10 +336,10 @@ func (a *applier) undoList(p *command.UndoList) error {
 	case isFree(a, a.Tenant):
 	case p.Loss != nil && !a.isRiskyUndo(l, p.Loss):
 		l.Lost = totalLoss(l, p.Loss)
-	case !a.hasPendingUndo(l) || l.Undo.By.GetId() == a.Actor.GetId():
+	case !a.isUndoPending(open) || open.By.GetId() == a.Actor.GetId():
 		return a.proposeUndo(l)
 	default:
-		if err := a.approveList(ProposedListUndo, l, l.Undo); err != nil {
+		if err := a.approveList(ProposedListUndo, l, proposalOf(open)); err != nil {
 			return err
 		}
 	}
@@ -302,6 +347,9 @@ func (a *applier) undoList(p *command.UndoList) error {
 	l.Active, l.Before = l.Before, l.Active
 	if !rule.IsLegacy(a, sinceFourEyes) && l.Waiting != nil && l.Active != nil {
 		l.Waiting.Second = true // its loss was measured against a version that is no longer active
+		if err := a.proposeWaitingVersion(l); err != nil {
+			return err
+		}
 	}
 	return a.finishActivation(l)
 }
@@ -318,16 +366,30 @@ func (a *applier) losesOwnEntry(l *command.List, loss *command.ListLoss) bool {
 
 // proposeUndo records or renews the actor's proposal to undo the active version of l.
 func (a *applier) proposeUndo(l *command.List) error {
-	l.Undo = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
+	open := a.newProposal(ProposedListUndo, a.Tenant, l.Name)
+	open.Version = l.Active.Id
+	if err := a.propose(l, open); err != nil {
+		return err
+	}
 	a.Events[0].Action = string(audit.ConfigPropose)
 	rule.AddFact(a.Events[0], "change", "undo")
 	a.Answer.Id = UndoProposed
 	return a.SaveList(l)
 }
 
-func (a *applier) hasPendingUndo(l *command.List) bool {
-	now := a.MonotonicTime()
-	return PendingUndo(l, now) != nil && (!rule.IsLegacy(a, sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
+// isUndoPending reports whether the proposal of an undo, which may be nil, has not expired.
+func (a *applier) isUndoPending(open *command.OpenProposal) bool {
+	ttl := ProposedListUndo.Spec().TTL
+	if rule.IsLegacy(a, sinceProposalLife) {
+		ttl = ProposedListUndo.Spec().earlyTTL
+	}
+	return open != nil && a.MonotonicTime()-open.AtNs < int64(ttl)
+}
+
+// ListUndoProposalID returns the id of the proposal to undo the active version of l, as a View has returned it.
+func ListUndoProposalID(l *command.List) string {
+	name := ProposedListUndo.Spec().Name
+	return proposalID(&command.OpenProposal{Kind: name, Home: l.Tenant, Object: l.Name, AtNs: l.Undo.GetAtNs(), Version: l.Active.GetId()})
 }
 
 // PendingUndo returns the undo proposal of l that awaits a second approver at time ns, or nil.
@@ -347,7 +409,7 @@ func (a *applier) removeList(p *command.RemoveList) error {
 	if l.Active != nil {
 		return rule.Refuse(ListInForce)
 	}
-	a.DeleteListVersion(l.Waiting)
+	a.dropWaitingVersion(l)
 	a.DeleteListVersion(l.Before)
 	a.Del(table.Lists, table.Key(a.Tenant, l.Name))
 	a.Answer.Id = l.Name
@@ -368,8 +430,7 @@ type ListRisks struct {
 
 // ListVersionProposalID returns the id of the proposal to activate the waiting version of l.
 func ListVersionProposalID(l *command.List) string {
-	proposal := &command.Proposal{By: l.Waiting.GetImportedBy(), AtNs: l.Waiting.GetImportedNs()}
-	return Pending{Kind: ProposedListVersion, Home: l.Tenant, Object: l.Name, args: l.Name + " " + l.Waiting.GetId(), Proposal: proposal}.id()
+	return proposalID(listVersionProposal(l))
 }
 
 // ActivationRisks returns the risks of activating the waiting version of l. Both it and the active one must exist.

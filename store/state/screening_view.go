@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
@@ -8,12 +9,20 @@ import (
 
 // List returns a tenant's screening list by name.
 func (v *View) List(tenant, name string) (*command.List, error) {
-	return db.Load[command.List](v, table.Lists, table.Key(tenant, name))
+	l, err := db.Load[command.List](v, table.Lists, table.Key(tenant, name))
+	if err != nil {
+		return nil, err
+	}
+	return l, showProposals(v, l, tenant, name, ProposedListUndo)
 }
 
 // Lists returns a tenant's screening lists, sorted by name.
 func (v *View) Lists(tenant string) ([]*command.List, error) {
-	return loadPage[command.List](v, table.Lists, tenant, "", MaxLists)
+	all, err := loadPage[command.List](v, table.Lists, tenant, "", MaxLists)
+	for _, l := range all {
+		err = cmp.Or(err, showProposals(v, l, tenant, l.Name, ProposedListUndo))
+	}
+	return all, err
 }
 
 // Judgement returns a reviewer's verdict on a match between a subject and a list entry, or ErrNotFound.

@@ -19,7 +19,7 @@ import (
 // customer's key stays, so this is no cryptographic erasure.
 func (a *applier) detachSession(p *command.DetachSession) error {
 	if p.Step == StepWithdraw {
-		return a.stepDeletion(p.Session, p.Step)
+		return a.stepDeletion(ProposedDetachment, p.Session, p.Step)
 	}
 	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	t, err2 := a.LoadTenant()
@@ -38,7 +38,7 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 	if p.Step == StepApprove && a.hasAnyHold(u) { // a teller may propose, and must not learn of a hold
 		return rule.Refuse(OnHold)
 	}
-	if err := a.stepDeletion(s.Id, p.Step); err != nil || p.Step != StepApprove {
+	if err := a.stepDeletion(ProposedDetachment, s.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err
 	}
 	if err := a.checkBases(p.Basis); err != nil {

@@ -227,5 +227,8 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	if hadSafeDefaults || !hasSafeDefaults(a) { // the mode is chosen once
 		return nil
 	}
+	if err := a.moveLegacyProposals(); err != nil {
+		return err
+	}
 	return a.applyChoices(p)
 }

@@ -61,14 +61,14 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 	if _, held := a.keySuffixes(table.Holds, table.TenantPrefix(t.Id), "", 0); held {
 		return "", rule.Refuse(OnHold)
 	}
-	open, err := openTenantRequests(a, t, a.MonotonicTime())
+	open, err := tenantRequests(a, t, a.MonotonicTime())
 	if err != nil {
 		return "", err
 	}
 	if ExportRequest(open) != nil {
 		return "", rule.Refuse(ExportOpen)
 	}
-	r, err := LoadRetention(a, t.Id)
+	r, err := RetentionWithProposal(a, t.Id)
 	if err != nil || blockingPeriods(t, r) == nil {
 		return "", err
 	}
@@ -100,6 +100,8 @@ func blockingPeriods(t *command.Tenant, r *command.Retention) *command.Periods {
 
 // buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.
 func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error {
+	a.dropTenantRequest(t, ActionDelete)
+	a.dropTenantRequest(t, ActionExport)
 	d.AtNs, d.Table = a.ProposedAtNs, PurgeOrder()[0].Name()
 	a.Del(table.Retentions, table.Key(t.Id)) // it would schedule new deadlines
 	a.Del(table.Quotas, table.Key(t.Id))     // it reserves workers
@@ -145,7 +147,7 @@ func (a *applier) continueTenantDeletions() error {
 		}
 		e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.Refused), Reason: string(refused.Code)}
 		describeTenantRequest(e, r)
-		dropTenantRequest(t, ActionDelete)
+		a.dropTenantRequest(t, ActionDelete)
 		return errors.Join(a.logInBothLogs(t.Id, e), a.Store(table.Tenants, table.Key(t.Id), t))
 	})
 }

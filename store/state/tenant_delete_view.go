@@ -37,7 +37,7 @@ type DeletionBlockers struct {
 // CountDeletionBlockers adds a bounded number of a tenant's subjects after the given id to b. next is the cursor for
 // the next call, or empty at the end.
 func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *DeletionBlockers) (next string, err error) {
-	r, err := LoadRetention(v, t.Id)
+	r, err := v.Retention(t.Id)
 	if err != nil {
 		return "", err
 	}

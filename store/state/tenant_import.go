@@ -295,6 +295,9 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
+	if err := a.moveLegacyProposalsOf(t.Id); err != nil {
+		return err
+	}
 	if err := eventlog.ContinueImportedLogs(&a.Context, t, maxPerTick); err != nil {
 		return err
 	}

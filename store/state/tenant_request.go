@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -48,11 +49,11 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 		return err
 	}
 	now, action := a.MonotonicTime(), p.Request.Action
-	open, err := openTenantRequests(a, t, now)
+	others, err := tenantRequests(a, t, now)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(open, func(o *command.TenantRequest) bool {
+	if slices.ContainsFunc(others, func(o *command.TenantRequest) bool {
 		return o.Action == action && (o.By.GetId() != a.Actor.GetId() || isDeletionApproved(o))
 	}) {
 		return rule.Refuse(ProposalPending)
@@ -62,18 +63,20 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 			return err
 		}
 	}
-	r := &command.TenantRequest{
-		Id:         p.Request.Id,
-		Action:     action,
-		Recipients: p.Request.Recipients,
-		Home:       p.Request.Home,
-		By:         a.Actor,
-		AtNs:       a.ProposedAtNs,
-		UntilNs:    now + int64(tenantRequestKind(action).Spec().TTL),
+
+	kind := tenantRequestKind(action)
+	open := a.newProposal(kind, p.Request.Home, t.Id)
+	open.AtNs = a.ProposedAtNs
+	open.Request = &command.TenantRequest{Id: p.Request.Id, Action: action, Recipients: p.Request.Recipients, UntilNs: now + int64(kind.Spec().TTL)}
+	if t.Requests, err = openTenantRequests(a, t, now); err != nil {
+		return err
 	}
-	t.Requests = open
-	dropTenantRequest(t, action)
-	t.Requests = append(t.Requests, r)
+	a.dropTenantRequest(t, action)
+	if err := a.propose(t, open); err != nil {
+		return err
+	}
+
+	r := tenantRequestOf(open)
 	a.Answer.Id = r.Id
 	describeTenantRequest(a.Events[0], r)
 	if err := a.logTenantEvent(t.Id, audit.TenantRequest); err != nil {
@@ -96,7 +99,7 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	rule.AddFact(a.Events[0], "requested_by", r.By.GetId())
 	switch {
 	case !p.Approve:
-		dropTenantRequest(t, r.Action)
+		a.dropTenantRequest(t, r.Action)
 		if err := a.logTenantEvent(t.Id, audit.TenantRequestWithdraw); err != nil {
 			return err
 		}
@@ -110,6 +113,10 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	}
 	if t, r, err = a.loadTenantRequest(p.Tenant, p.Request); err != nil { // the check may have changed the home tenant's row
 		return err
+	}
+	if !slices.Contains(t.Requests, r) { // once it is approved, the tenant's row has it until it is carried out
+		a.dropTenantRequest(t, r.Action)
+		t.Requests = append(t.Requests, r)
 	}
 	r.ApprovedBy = a.Actor
 	r.ApprovedNs = a.ProposedAtNs
@@ -132,11 +139,28 @@ func (a *applier) loadTenantRequest(tenant, id string) (*command.Tenant, *comman
 	if t.Requests, err = openTenantRequests(a, t, a.MonotonicTime()); err != nil {
 		return nil, nil, err
 	}
-	i := slices.IndexFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Id == id })
+	all, err := tenantRequests(a, t, a.MonotonicTime())
+	i := slices.IndexFunc(all, func(r *command.TenantRequest) bool { return r.Id == id })
 	if i < 0 {
-		return nil, nil, rule.Refuse(NoChange)
+		return nil, nil, cmp.Or(err, rule.Refuse(NoChange))
 	}
-	return t, t.Requests[i], nil
+	return t, all[i], nil
+}
+
+func tenantRequestKind(action string) ProposalKind {
+	if action == ActionDelete {
+		return ProposedTenantDeletion
+	}
+	return ProposedTenantExport
+}
+
+// tenantRequests is openTenantRequests with those that are only proposed.
+func tenantRequests(r db.Scanner, t *command.Tenant, ns int64) ([]*command.TenantRequest, error) {
+	all := &command.Tenant{Requests: slices.Clone(t.Requests)}
+	if err := showProposals(r, all, "", t.Id, ProposedTenantExport, ProposedTenantDeletion); err != nil {
+		return nil, err
+	}
+	return openTenantRequests(r, all, ns)
 }
 
 // openTenantRequests returns the requests that have not expired at time ns, and whose requester and approver are still
@@ -176,7 +200,9 @@ func ExportRequest(open []*command.TenantRequest) *command.TenantRequest {
 	return nil
 }
 
-func dropTenantRequest(t *command.Tenant, action string) {
+// dropTenantRequest drops the request for an action, whether it is approved or not.
+func (a *applier) dropTenantRequest(t *command.Tenant, action string) {
+	a.endProposal(t, tenantRequestKind(action), t.Id)
 	t.Requests = slices.DeleteFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Action == action })
 }
 
@@ -193,5 +219,5 @@ func describeTenantRequest(e *command.Event, r *command.TenantRequest) {
 // TenantRequests returns a tenant's requests that are open at time ns: those that await approval, and approved ones
 // (ApprovedBy) that are not carried out yet. There is at most one for each action.
 func (v *View) TenantRequests(t *command.Tenant, ns int64) ([]*command.TenantRequest, error) {
-	return openTenantRequests(v, t, max(ns, v.Time()))
+	return tenantRequests(v, t, max(ns, v.Time()))
 }

@@ -69,7 +69,7 @@ func (a *applier) suspendTenant(p *command.SuspendTenant) error {
 	action := audit.TenantResume
 	if p.Resume {
 		t.SuspendedNs = 0
-		dropTenantRequest(t, ActionDelete)
+		a.dropTenantRequest(t, ActionDelete)
 	} else {
 		if err := a.refusePlatformTenant(t.Id); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -31,8 +32,15 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	if isOfOther || NewestTrust(t).GetId() != p.Against {
 		return rule.Refuse(PolicyChanged)
 	}
-	if err := a.replaceTrustVersion(t, &t.TrustWaiting, p); err != nil || !isFree(a, a.Tenant) {
+	if err := a.replaceTrustVersion(t, &t.TrustWaiting, p); err != nil {
 		return err
+	}
+
+	a.endProposal(nil, ProposedTrust, anyObject)
+	if !isFree(a, a.Tenant) {
+		open := a.newProposal(ProposedTrust, a.Tenant, p.Version.Id)
+		open.AtNs = p.Version.AtNs
+		return a.propose(nil, open)
 	}
 	return a.settleTrust(&command.SettleTrust{Version: p.Version.Id, Approve: true})
 }
@@ -104,7 +112,20 @@ func (a *applier) settleTrust(p *command.SettleTrust) error {
 	}
 	a.DeleteTrustVersion(dropped)
 	rule.AddFact(a.Events[0], "proposed_by", v.By.GetId())
+	a.endProposal(nil, ProposedTrust, v.Id)
 	t.TrustWaiting, a.Answer.Id = nil, v.Id
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
+}
+
+// discardTrustVersion deletes the pending version, with its proposal.
+func (a *applier) discardTrustVersion() error {
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
+	if err != nil {
+		return err
+	}
+	a.endProposal(nil, ProposedTrust, anyObject)
+	a.DeleteTrustVersion(t.TrustWaiting)
+	t.TrustWaiting = nil
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 

@@ -80,7 +80,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 			return err
 		}
 	}
-	if err := a.dropLapsedProposal(u); err != nil {
+	if err := a.dropLegacyModelStep(u); err != nil {
 		return err
 	}
 	if p.EndLogins || u.DisabledNs != 0 {

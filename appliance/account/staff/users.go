@@ -171,7 +171,7 @@ func (s *Service) toUser(p *userRecord) (*User, error) {
 	return u, s.State.View(func(v *state.View) error {
 		all, err := v.Logins(p.Tenant, p.Id)
 		if u.Logins = len(all); err == nil && p.DisabledNs != 0 {
-			u.Deletion, err = v.PendingDeletion(p.Tenant, p.Id)
+			u.Deletion, err = v.PendingDeletion(state.ProposedUserDeletion, p.Tenant, p.Id)
 		}
 		return err
 	})

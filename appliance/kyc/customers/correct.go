@@ -131,5 +131,7 @@ func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *comman
 
 // PendingDetachment returns the proposal to detach a session, or nil.
 func (s *Service) PendingDetachment(c access.Caller, session string) (*command.Proposal, error) {
-	return state.Read(s.store.State, func(v *state.View) (*command.Proposal, error) { return v.PendingDeletion(c.Tenant, session) })
+	return state.Read(s.store.State, func(v *state.View) (*command.Proposal, error) {
+		return v.PendingDeletion(state.ProposedDetachment, c.Tenant, session)
+	})
 }

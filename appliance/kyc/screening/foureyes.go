@@ -17,6 +17,8 @@ func WhyFourEyes(l *command.List) string {
 	switch v := l.Waiting; {
 	case !v.GetSecond():
 		return ""
+	case v.FirstSanctions:
+		return "a list of your own would be your only sanctions list"
 	case l.Active == nil || l.Active.ActivatedNs > v.ImportedNs:
 		return "the list was undone after this version was imported"
 	}

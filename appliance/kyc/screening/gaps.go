@@ -64,6 +64,27 @@ func (s *Service) SanctionsGap(ctx context.Context, tenant string) (string, erro
 	return gap, nil
 }
 
+// bringsFirstSanctions reports whether a list of the bank's own would be the only one with sanctions. One invented row could
+// then stand in for a sanctions list, so it takes two people, like the waiver.
+func (s *Service) bringsFirstSanctions(ctx context.Context, tenant string, next *list.List) (bool, error) {
+	if next.Format != list.Own || !slices.ContainsFunc(next.Entries, isSanction) {
+		return false, nil
+	}
+
+	lists, err := s.activeLists(tenant)
+	if err != nil {
+		return false, err
+	}
+	for _, l := range lists {
+		if has, err := s.hasSanctions(ctx, tenant, l.Active); has || err != nil {
+			return err != nil, nil // a damaged version must not prevent its replacement
+		}
+	}
+	return true, nil
+}
+
+func isSanction(e list.Entry) bool { return CategoryOf(&e) == Sanctions }
+
 // hasSanctions reports whether a version names anybody who is sanctioned. Only two formats can hold anything else.
 func (s *Service) hasSanctions(ctx context.Context, tenant string, v *command.ListVersion) (bool, error) {
 	if f := list.Format(v.Format); f != list.Own && f != list.OpenSanctions {
@@ -76,7 +97,7 @@ func (s *Service) hasSanctions(ctx context.Context, tenant string, v *command.Li
 	if err != nil {
 		return false, err
 	}
-	has := slices.ContainsFunc(loaded.entries, func(e list.Entry) bool { return CategoryOf(&e) == Sanctions })
+	has := slices.ContainsFunc(loaded.entries, isSanction)
 	s.sanctions.Store(v.Id, has)
 	return has, nil
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -206,4 +208,24 @@ func TestForecastOfMany(t *testing.T) {
 		w.Advance(time.Hour)
 		must(t, w.lists.CompleteForecasts(t.Context()))
 	}
+}
+
+func TestOwnListEndsTheStopOnlyWithTwo(t *testing.T) {
+	w := founded(t)
+	a := officer(bank, "a")
+	_, err := w.Store.Propose(t.Context(), a, command.Type_GO_LIVE, &command.GoLive{}, nil, proposal.Event(a, audit.TenantLive, "tenant", bank))
+	must(t, err)
+	activate := func(name, rows string) error {
+		l, err := w.deliver(a, name, map[string][]byte{"own.csv": []byte("id,name,category\n" + rows)})
+		must(t, err)
+		_, err = w.lists.Activate(t.Context(), a, l.Name, l.Waiting.Id, nil)
+		return err
+	}
+
+	require.NoError(t, activate("peps", "1,Otto Specimen,pep\n"), "a list without sanctions")
+	assert.ErrorContains(t, activate("invented", "1,Otto Specimen,sanctions\n"), "your only sanctions list")
+	assert.ErrorContains(t, activate("peps", "1,Otto Specimen,pep\n2,Anna Sample,sanctions\n"), "your only sanctions list")
+
+	w.activated(bank, "", ofacSet(10))
+	assert.NoError(t, activate("beside", "1,Otto Specimen,sanctions\n"), "beside a publisher's list")
 }

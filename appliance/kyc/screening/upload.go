@@ -183,6 +183,9 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 	if err := u.fillStats(l, before); err != nil {
 		return nil, err
 	}
+	if v.FirstSanctions, err = s.bringsFirstSanctions(ctx, u.caller.Tenant, l); err != nil {
+		return nil, err
+	}
 	if err := s.keepContent(u.tenant, v, u.sums); err != nil {
 		return nil, err
 	}

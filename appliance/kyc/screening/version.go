@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -273,15 +272,15 @@ func (s *Service) proposeChange(ctx context.Context, c access.Caller, name strin
 	if err != nil {
 		return nil, withFourEyesCause(err, cause)
 	}
-	if a.Id == state.UndoProposed {
-		ttl, err := s.UndoTTL()
-		if err != nil {
-			return nil, err
-		}
-		return nil, problem.New(problem.SecondPerson, "the undo is recorded as a proposal and needs four eyes: %s", cause).
-			WithAdvice(fmt.Sprintf("ask another person to send the same request within %.0f hours", ttl.Hours())).WithCause(ErrUndoProposed)
+	l, err := s.loadList(c.Tenant, name)
+	if err != nil || a.Id != state.UndoProposed {
+		return l, err
 	}
-	return s.loadList(c.Tenant, name)
+
+	awaiting := problem.Awaiting(state.ListUndoProposalID(l))
+	refused := problem.New(problem.SecondPerson, "the undo is recorded as the proposal %s and needs four eyes: %s", awaiting.Proposal, cause)
+	refused.Proposal = awaiting.Proposal
+	return nil, refused.WithAdvice(awaiting.Next).WithCause(ErrUndoProposed)
 }
 
 // UndoTTL returns how long a proposed undo waits for the second person, which depends on the active version.

@@ -92,11 +92,12 @@ func (m *merger) merge(newest *merger) error {
 	m.file.SkipTo(newestIndex, newestTerm)
 	for _, do := range []func() error{
 		m.dropDeletedTenants, m.reportCluster, m.reportSubjects, m.reportTokenIssuers, m.reportCustomerImports,
-		m.mergeTrust, m.mergeClients, m.mergeTokenClients, m.dropTrustProposals, m.dropProposals, m.dropInvitations, m.mergeMeta, m.mergeTier,
+		m.mergeTrust, m.mergeClients, m.mergeTokenClients, m.dropTrustProposals, m.dropInvitations, m.mergeMeta, m.mergeTier,
 		m.takeNewestTables, m.mergeUsers, m.mergeWebhooks, m.mergeProviders, m.keepTenantAdmins,
 		m.mergePolicies, m.mergeRetention, m.mergeLists, m.mergeUnlinks, m.mergeDetachments, m.mergeImpostors,
 		m.mergeHolds, m.mergeSubjects, m.mergeRetiredFaces, m.mergeErasures, m.mergeOpenings,
-		m.repeatUndoneImports, m.reportPictures, m.reportLostRows, func() error { return m.repeatTimeReset(restoredTime) },
+		m.repeatUndoneImports, m.dropProposals, m.reportPictures, m.reportLostRows,
+		func() error { return m.repeatTimeReset(restoredTime) },
 	} {
 		if err := do(); err != nil {
 			return m.file.Fail(err)
@@ -228,18 +229,12 @@ func (m *merger) dropInvitations() error {
 
 // dropProposals keeps an act that was rejected since, or that was meant for another state, from being approved.
 func (m *merger) dropProposals() error {
-	m.rows.Scan(table.Proposals, nil, nil, func(k, _ []byte) bool {
-		m.report.add(proposalGone, table.FirstPart(k), "", "The acts that awaited a second person are dropped. Propose them again.")
-		return true
-	})
-	if m.rows.Get(table.Meta, table.MetaPermits) != nil { // they may have been used since
-		a := m.newEdit("")
-		a.Del(table.Meta, table.MetaPermits)
-		if err := m.flush(a); err != nil {
-			return err
-		}
+	a := m.newEdit("")
+	homes, err := a.DropProposals()
+	for _, home := range homes {
+		m.report.add(proposalGone, home, "", "The acts that awaited a second person are dropped. Propose them again.")
 	}
-	return m.clearTable(table.Proposals)
+	return errors.Join(err, m.flush(a))
 }
 
 // replaceTable replaces a table with its content in the newest state.

@@ -42,7 +42,7 @@ func (m *merger) mergePolicies() error {
 func (m *merger) mergeRetention() error {
 	return m.eachRestoredRow(table.Retentions, func(k, _ []byte) error {
 		tenant := string(k)
-		then, err1 := state.LoadRetention(m.rows, tenant)
+		then, err1 := state.RetentionWithProposal(m.rows, tenant)
 		now, err2 := state.LoadRetention(m.newestRows, tenant)
 		if err := errors.Join(err1, err2); err != nil {
 			return err

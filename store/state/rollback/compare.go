@@ -133,8 +133,12 @@ func (f *lossFinder) findWebhooks() error {
 }
 
 func (f *lossFinder) findPeriods() error {
-	return db.EachRow(f.own.Tables, table.Retentions, func(tenant []byte, own *command.Retention) error {
-		lost, err := state.LoadRetention(f.lost, string(tenant))
+	return db.EachRow(f.own.Tables, table.Retentions, func(tenant []byte, _ *command.Retention) error {
+		own, err := state.RetentionWithProposal(f.own, string(tenant))
+		if err != nil {
+			return err
+		}
+		lost, err := state.RetentionWithProposal(f.lost, string(tenant))
 		approved := own.FromNs != 0 && (proto.Equal(own.Next, lost.GetNext()) || proto.Equal(own.Next, lost.GetPeriods())) // in both histories
 		if err == nil && !approved && (own.Next != nil || state.ExtendsAnyPeriod(lost.Periods, own.Periods)) {
 			f.add(string(tenant), audit.ConfigActivate, "retention", string(tenant), &command.Reapply{Periods: cmp.Or(lost.Periods, &command.Periods{})})
