@@ -165,7 +165,9 @@ type GoLive struct {
 // GoLiveItem is an item of that page, with the link to where it is settled.
 type GoLiveItem struct {
 	api.GoLiveItem
-	Link Link
+	Link      Link
+	HasForm   bool // the link leads to a page of the console, and not to the manual
+	IsCommand bool // the fix is a command line, and not a sentence
 }
 
 func (*GoLive) template() string { return "go-live" }

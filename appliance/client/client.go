@@ -59,12 +59,16 @@ func (c Config) apiVersion() api.ApiVersion {
 type Client struct {
 	servers []*url.URL
 	current atomic.Uint32 // selects the current server
+	isTrial atomic.Bool
 	key     string
 	token   func(context.Context) (string, error)
 	noRetry bool // sends each request once
 	version api.ApiVersion
 	http    *http.Client
 }
+
+// IsTrial reports whether an answer so far came from a trial, which never serves real people.
+func (c *Client) IsTrial() bool { return c.isTrial.Load() }
 
 const (
 	dialTimeout = 10 * time.Second

@@ -142,6 +142,9 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		}
 		return nil, err
 	}
+	if resp.Header.Get("Gatehouse-Trial") == "true" {
+		c.isTrial.Store(true)
+	}
 	answered := resp.StatusCode == r.acceptStatus && resp.Header.Get("Content-Type") == "application/json"
 	if resp.StatusCode >= http.StatusMultipleChoices && !answered {
 		defer resp.Body.Close()

@@ -217,6 +217,7 @@ func mustRun(t *testing.T, args ...string) string {
 	progress := regexp.MustCompile(`(?m)^\w+: \d+/\d+\n`) // appears only on a slow machine
 	require.Zero(t, o.code, "gatehouse %q: exit code: %q", args, o.stderr)
 	o.stderr = strings.ReplaceAll(o.stderr, "gatehouse: warning: "+pack.StarterWarning+"\n", "")
+	o.stderr = strings.TrimSuffix(o.stderr, cli.TrialNotice)
 	require.Empty(t, progress.ReplaceAllString(o.stderr, ""), "gatehouse %q: ReplaceAllString", args)
 	return o.stdout
 }

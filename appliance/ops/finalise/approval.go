@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -35,7 +36,7 @@ func (s *Service) requireApproval(ctx context.Context, c access.Caller, p *comma
 		return nil, err
 	}
 	sum := sha256.Sum256(encoded)
-	name := fmt.Sprintf("finalise-%x", sum[:16])
+	name := fmt.Sprintf("%s%x", ProposalPrefix, sum[:16])
 	facts := map[string]string{"mode": "live", "proposal": name}
 	if p.Trial {
 		facts["mode"] = "trial"
@@ -64,7 +65,8 @@ func (s *Service) requireApproval(ctx context.Context, c access.Caller, p *comma
 	}
 
 	e := proposal.Event(c, audit.ConfigPropose, "upgrade", name)
-	e.Facts = facts
+	e.Facts = choiceFacts(p)
+	maps.Copy(e.Facts, facts)
 	c.Tenant = ""
 	if err := s.Record(ctx, c, e); err != nil {
 		return nil, err

@@ -92,7 +92,7 @@ func openCondition(name, title, problem, fix string) api.GoLiveItem {
 func (s *Service) countSessions(ctx context.Context, tenant string, out *api.TenantPreview) error {
 	senders := map[string]*api.KeyPreview{}
 	for r := (state.SessionRange{From: id.LowerBound(id.Session, s.since())}); ctx.Err() == nil; {
-		page, err := state.Read(s.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsInRange(tenant, r, pageSize) })
+		page, cases, err := s.readPage(tenant, r)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (s *Service) countSessions(ctx context.Context, tenant string, out *api.Ten
 			if senders[session.CreatedBy] == nil {
 				senders[session.CreatedBy] = &api.KeyPreview{Client: session.CreatedBy}
 			}
-			count(session, senders[session.CreatedBy], out)
+			count(session, cases[session.Id], senders[session.CreatedBy], out)
 			r.Advance(session.Id)
 		}
 		if len(page) < pageSize {
@@ -123,8 +123,35 @@ func (s *Service) countSessions(ctx context.Context, tenant string, out *api.Ten
 	}))
 }
 
-// count adds a session to the figures of its sender and its tenant.
-func count(s *command.Session, sender *api.KeyPreview, tenant *api.TenantPreview) {
+// readPage returns the next sessions in a range, and the cases of those that have one.
+func (s *Service) readPage(tenant string, r state.SessionRange) (page []*command.Session, cases map[string]*command.Case, err error) {
+	cases = map[string]*command.Case{}
+	err = s.State.View(func(v *state.View) (err error) {
+		if page, err = v.SessionsInRange(tenant, r, pageSize); err != nil {
+			return err
+		}
+		for _, session := range page {
+			if cases[session.Id], err = v.Case(tenant, session.Id); err != nil && !errors.Is(err, state.ErrNotFound) {
+				return err
+			}
+		}
+		return nil
+	})
+	return page, cases, err
+}
+
+// isApprovedByPeople reports whether the approval of a session came from its case, which may be nil. It did not if the case began
+// with an alert or a finding about a customer whom the rules had approved.
+func isApprovedByPeople(c *command.Case) bool {
+	steps := c.GetSteps()
+	if len(steps) > 0 && steps[0].Action == state.StepReopen && steps[0].Reason != "" {
+		return false
+	}
+	return c.GetFollows() != "" || slices.ContainsFunc(steps, func(step *command.Step) bool { return step.Action == state.StepDecide })
+}
+
+// count adds a session to the figures of its sender and its tenant. c is its case, or nil.
+func count(s *command.Session, c *command.Case, sender *api.KeyPreview, tenant *api.TenantPreview) {
 	if state.IsMonitoring(s) || !state.TakesSelfie(s) {
 		return
 	}
@@ -132,7 +159,7 @@ func count(s *command.Session, sender *api.KeyPreview, tenant *api.TenantPreview
 	if isUploaded && slices.Contains([]string{"web", "app", "phone"}, channel) {
 		sender.Remote++
 	}
-	if s.Outcome != state.Approved {
+	if s.Outcome != state.Approved || isApprovedByPeople(c) {
 		return
 	}
 

@@ -1,6 +1,7 @@
 package finalise
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -34,9 +35,38 @@ func TestCountTellsWhatAGrantCovers(t *testing.T) {
 		c.change(session)
 		var key api.KeyPreview
 		var tenant api.TenantPreview
-		count(session, &key, &tenant)
+		count(session, nil, &key, &tenant)
 		assert.Equal(t, c.want, figures{key.Claimed, key.Remote, tenant.ToReview}, name)
 	}
+}
+
+func TestCountLeavesOutWhatPeopleHaveApproved(t *testing.T) {
+	vote := &command.Step{Action: state.StepDecide, Outcome: state.Approved}
+	for name, c := range map[string]struct {
+		row  *command.Case
+		want int
+	}{
+		"without a case":         {nil, 1},
+		"after a retake":         {&command.Case{Steps: []*command.Step{{Action: state.StepRetake}}}, 1},
+		"before a false alert":   {&command.Case{Steps: []*command.Step{{Action: state.StepReopen, Reason: state.StepReasonFinding}, vote}}, 1},
+		"by a reviewer":          {&command.Case{Steps: []*command.Step{vote}}, 0},
+		"on appeal":              {&command.Case{Steps: []*command.Step{{Action: state.StepReopen}, vote}}, 0},
+		"with another's session": {&command.Case{Follows: "ses_1"}, 0},
+	} {
+		var tenant api.TenantPreview
+		count(&command.Session{Kind: state.KindIdentity, Outcome: state.Approved}, c.row, &api.KeyPreview{}, &tenant)
+		assert.Equal(t, c.want, tenant.Approved, "approved %s", name)
+		assert.Equal(t, c.want, tenant.ToReview, "to review, if approved %s", name)
+	}
+}
+
+func TestTheChoicesOfAnyBankFitIntoAnEvent(t *testing.T) {
+	own := &command.TenantChoices{Tenant: "ten_a", ScreensElsewhere: true, MayVouch: slices.Repeat([]string{"cli_a"}, 1000)}
+	facts := choiceFacts(&command.Finalise{Tenants: []*command.TenantChoices{own}})
+	assert.Len(t, facts, maxListedChoices+1)
+	assert.Equal(t, "ten_a", facts["screens_elsewhere_000"])
+	assert.Equal(t, "ten_a/cli_a", facts["may_vouch_001"])
+	assert.Equal(t, "851", facts[factUnlisted])
 }
 
 func TestLosesHost(t *testing.T) {

@@ -241,6 +241,9 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	if err := g.checkSuspension(route.Route, c); err != nil {
 		return err
 	}
+	if c.Trial && !page {
+		w.Header().Set("Gatehouse-Trial", "true")
+	}
 	if !route.HasTrait(access.Sealed) && !probe && g.Sources.Keys.Sealed() {
 		return problem.New(problem.Sealed, "the node is sealed")
 	}
@@ -313,7 +316,7 @@ func (g *gate) noRouteError(w http.ResponseWriter, r *http.Request) error {
 
 // authenticate identifies the caller by the request's credential. Without one, the caller stays anonymous.
 func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
-	wrong := problem.New(problem.Unauthorized, "the credential is unknown or was revoked")
+	wrong := problem.New(problem.Unauthorized, "the credential is unknown, was revoked, or still awaits approval") // a stranger must not learn which
 	var row *command.Client
 	var err error
 	header := r.Header.Values("Authorization")

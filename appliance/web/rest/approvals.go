@@ -2,10 +2,13 @@ package rest
 
 import (
 	"slices"
+	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review/approval"
+	"gatehouse/appliance/ops/finalise"
 )
 
 func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api.PendingApprovals, error) {
@@ -23,6 +26,14 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 	}
 
 	page := &api.PendingApprovals{Approvals: []api.PendingApproval{}}
+	if after == "" { // a proposal to finalise is not in the state, and so has no position
+		finalising, err := s.Finaliser.Waiting(r.ctx, r.who)
+		if err != nil {
+			return nil, err
+		}
+		page.Approvals = append(page.Approvals, finalising...)
+	}
+
 	waiting = slices.DeleteFunc(waiting, func(one approval.Request) bool { return one.Position <= after })
 	if len(waiting) > limit {
 		waiting = waiting[:limit]
@@ -56,6 +67,9 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 }
 
 func (s *Server) approveProposal(r *request, id string) (*api.SettledApproval, error) {
+	if strings.HasPrefix(id, finalise.ProposalPrefix) {
+		return nil, errFinalising()
+	}
 	one, err := s.Approvals.Approve(r.ctx, r.who, id)
 	if err != nil {
 		return nil, err
@@ -68,11 +82,19 @@ func (s *Server) approveProposal(r *request, id string) (*api.SettledApproval, e
 }
 
 func (s *Server) rejectProposal(r *request, id string) (*api.SettledApproval, error) {
+	if strings.HasPrefix(id, finalise.ProposalPrefix) {
+		return nil, errFinalising()
+	}
 	one, err := s.Approvals.Reject(r.ctx, r.who, id)
 	if err != nil {
 		return nil, err
 	}
 	return settledApproval(one), nil
+}
+
+func errFinalising() error {
+	return problem.New(problem.SecondPerson, "a proposal to finalise is approved by finalising with the same choices, and otherwise lapses in a day").
+		WithAdvice("to approve it, run '" + finalise.ApproveCommand + "' with the proposer's file")
 }
 
 func settledApproval(one approval.Request) *api.SettledApproval {

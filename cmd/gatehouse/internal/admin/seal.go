@@ -63,6 +63,9 @@ or to the one given with --server. Only shares can be for all nodes, with --clus
               unseals itself. The node generates the key and replaces it after each
               erasure, unless --hsm-key names a key of your own
 
+Once a tenant has gone live, the first run only proposes the slot. When another platform
+administrator has run 'gatehouse approvals approve', repeat the command within a day.
+
 Example:
   gatehouse seal add shamir --cluster --threshold 2 --shares 3`,
 		Flags: func(fs *flag.FlagSet) {
@@ -94,6 +97,7 @@ join, and no standby can be created, without an HSM.
 
 First give every node the settings hsm-library, hsm-token and hsm-pin-file, and add shares
 with 'gatehouse seal add shamir --cluster'. A node that cannot comply raises hsm_failing.
+Lifting the policy takes a second administrator.
 
 Example:
   gatehouse seal policy --require-hsm`,

@@ -19,8 +19,9 @@ func TenantKeyCommands() []cli.Command {
 Makes the tenant's data depend on an AES key in the HSM. Withdrawing that key locks
 this tenant only, and losing it loses the tenant's data, also in every backup. Every
 node must be up and able to use the key. For a tenant that is protected already, it
-moves the protection to this key, which needs the current one too. The tenant is served
-throughout; 'gatehouse tenant keys' shows when its stored data is protected.
+moves the protection to this key, which needs the current one too, and an approval as for
+'tenant unprotect'. The tenant is served throughout; 'gatehouse tenant keys' shows when
+its stored data is protected.
 
 Example:
   gatehouse tenant protect ten_06c2t0e6o1qk5f3b2a1s9d8f7g --hsm-key second-bank --create`,
@@ -34,7 +35,8 @@ Example:
 		Manual: `
 Makes the cluster's own keys sufficient for the tenant's data again. It needs the
 tenant's key in the HSM, so it cannot unlock a tenant whose key was withdrawn. The key
-stays in the HSM.
+stays in the HSM. The first run only proposes this: repeat it within a day of another
+platform administrator's approval.
 
 Example:
   gatehouse tenant unprotect ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,

@@ -134,7 +134,10 @@ func (a *app) execute(node *cobra.Command, c *cli.Command, args []string) int {
 	case errors.Is(err, flag.ErrHelp):
 		a.printHelp(a.stdout, node)
 		return cli.ExitDone
-	case err == nil, errors.Is(err, cli.ErrReported):
+	case err == nil:
+		call.NoteTrial()
+		return call.Exit
+	case errors.Is(err, cli.ErrReported):
 		return call.Exit
 	case errors.As(err, &wrong):
 		return host.FailConfig(call, wrong)

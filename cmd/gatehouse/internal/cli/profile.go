@@ -131,6 +131,16 @@ func (n *NodeFlags) Client() (*client.Client, error) {
 	return node, err
 }
 
+// TrialNotice follows the text of every command that a trial has answered.
+const TrialNotice = "gatehouse: this cluster is a trial, and not for real customers\n"
+
+// NoteTrial prints TrialNotice if it applies. It goes to stderr, so that a pipe gets only the result.
+func (c *Call) NoteTrial() {
+	if !c.JSON && !c.JSONL && slices.ContainsFunc(c.Node.clients, (*client.Client).IsTrial) {
+		fmt.Fprint(c.Err, TrialNotice)
+	}
+}
+
 // IsSet reports whether any of the flags was given.
 func (n *NodeFlags) IsSet() bool {
 	return n.Profile != "" || n.Server != "" || n.CA != "" || n.KeyFile != "" || n.apiVersion != ""

@@ -48,6 +48,9 @@ An open case stays open. SUBJECT is in the result of 'gatehouse customers screen
 To name the customer by your own reference, give --subject-ref-file instead.
 Sending the customer again with --monitor resumes the monitoring.
 
+A second officer must approve it. If the customer has left, one person can instead report
+that with 'gatehouse subject relationship', which starts the retention periods too.
+
 Example:
   gatehouse customers unmonitor sub_06c2t0e6o1qk5f3b2a1s9d8f7g`,
 		Flags: func(fs *flag.FlagSet) {

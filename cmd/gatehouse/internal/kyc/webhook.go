@@ -68,7 +68,7 @@ Example:
 		Name: "webhook remove", Args: "WEBHOOK", Online: true, Summary: "delete a webhook",
 		Manual: `
 Deletes the webhook, together with its waiting and undelivered events. Nothing is sent
-to its URL any more.
+to its URL any more. A second administrator must approve that.
 
 Example:
   gatehouse webhook remove whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
