@@ -61,6 +61,16 @@ func TestExistingClusterGoesLiveWithTwoAdministrators(t *testing.T) {
 	finalise(root, "cli_unknown").Want(t, 400)
 	finalise(root, branch.ID).Refused(t, "awaits-approval")
 	finalise(root, branch.ID).Refused(t, "awaits-approval")
+	var waiting api.PendingApprovals
+	second.Do(t, "GET", "/v1/approvals", nil).Want(t, 200).JSON(t, &waiting)
+	require.Len(t, waiting.Approvals, 1, "proposals")
+	assert.True(t, waiting.Approvals[0].MayApprove, "MayApprove")
+	assert.Equal(t, []string{
+		"mode: live, for good",
+		"may vouch: the key test (" + branch.ID + ") of the tenant " + n.Home.ID,
+		"screens elsewhere: the tenant " + n.Home.ID,
+	}, *waiting.Approvals[0].Confirm)
+	assert.Contains(t, second.Do(t, "PUT", "/v1/approvals/"+waiting.Approvals[0].Id, nil).Refused(t, "second-person").Text(t, "next"), "cluster finalise")
 	finalise(second).Refused(t, "awaits-approval") // other choices approve nothing
 	assert.Equal(t, "9", finalise(second, branch.ID).Want(t, 200).Text(t, "active_version"))
 

@@ -90,10 +90,9 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 
 	// A suspended tenant can still end the access of its identity provider and the deliveries to its webhooks.
 	anna.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
-	for _, path := range []string{"/v1/provider", "/v1/webhooks/" + m.ids["webhook"]} {
-		a := m.staff.Do(t, "DELETE", path, nil)
-		assert.Less(t, a.Status, 300, "%s: Status: %s", path, a.Body)
-	}
+	removed := m.staff.Do(t, "DELETE", "/v1/provider", nil)
+	assert.Less(t, removed.Status, 300, "removing the provider: Status: %s", removed.Body)
+	m.sender.Approve(t, m.staff.Do(t, "DELETE", "/v1/webhooks/"+m.ids["webhook"], nil))
 	m.sender.Approve(t, m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil))
 	if list := l.requireAudited(t, anna, "listTenantErasures", at+"/erasures", nil, failAtEvent, loseResponse); !bytes.Contains(list.Body,
 		[]byte(m.ids["subject"])) {

@@ -17,6 +17,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
@@ -458,5 +459,5 @@ func (s *testNode) assertProfileFailsOver(t *testing.T, other string) {
 func (o commandResult) requireSuccess(t *testing.T) {
 	t.Helper()
 	assert.Zero(t, o.code, "exit code: %+v", o)
-	assert.Empty(t, o.stderr, "stderr")
+	assert.Empty(t, strings.TrimSuffix(o.stderr, cli.TrialNotice), "stderr")
 }

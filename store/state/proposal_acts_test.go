@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 func TestRemovingAWebhookOrTheHSMPolicyTakesTwo(t *testing.T) {
@@ -68,4 +69,39 @@ func TestAnOvertakenProposalIsDropped(t *testing.T) {
 			assert.Empty(t, w.waitingProposals(), "proposals afterwards")
 		})
 	}
+}
+
+func TestEndingTheMonitoringTakesTwo(t *testing.T) {
+	w := twoAdministrators(t)
+	subject := &command.Subject{Id: "sub_2", Key: []byte("key"), Reference: hash("K-2"), CreatedNs: w.now}
+	w.ok(w.command(command.Type_MONITOR_CUSTOMERS, "ten_a", &command.MonitorCustomers{
+		Customers: []*command.MonitoredCustomer{{Session: "ses_2", Identity: []byte("a"), Subject: subject}},
+		Screened:  &command.Screened{},
+		Reason:    "screening.hit",
+	}))
+	assert.Empty(t, w.ok(by("cli_1", w.relation("sub_2", state.RelationshipEnded, w.now))).Proposal, "the proposal of the relationship's end")
+
+	first := by("cli_1", w.command(command.Type_END_MONITORING, "ten_a", &command.EndMonitoring{Session: "ses_2"}))
+	require.NotEmpty(t, w.ok(first).Proposal, "the proposal")
+	assert.Equal(t, state.Monitored, w.session("ses_2").State, "the state while it waits")
+	w.ok(w.sentBy("cli_2", first))
+	assert.Equal(t, state.Unmonitored, w.session("ses_2").State, "the state after the approval")
+	assert.Empty(t, w.ok(w.sentBy("cli_1", first)).Proposal, "the proposal of an end that is in force")
+}
+
+func TestASecondPlatformAdministratorIsNotYetASecondAppointer(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	isSole := func() (is bool) {
+		w.view(func(v *state.View) {
+			var err error
+			is, err = v.HasSolePlatformAppointer()
+			require.NoError(t, err)
+		})
+		return is
+	}
+	w.ok(w.newClient("cli_admin", "cli_1", state.PlatformAdmin, state.TenantAdmin))
+	w.ok(w.newClient("cli_1", "cli_2", state.PlatformAdmin))
+	assert.True(t, isSole(), "with one tenant_admin")
+	w.ok(w.newClient("cli_1", "cli_3", state.TenantAdmin))
+	assert.False(t, isSole(), "with two")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -192,10 +193,13 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 	if err != nil {
 		return nil, err
 	}
-	var hasGoneLive, hasTwoAdministrators bool
+	var hasGoneLive, hasTwoAdministrators, hasSoleAppointer bool
 	appoint := createAdministrator
 	if err := g.State.View(func(v *state.View) (err error) {
 		if hasGoneLive, err = v.HasAnyGoneLive(); err != nil {
+			return err
+		}
+		if hasSoleAppointer, err = v.HasSolePlatformAppointer(); err != nil {
 			return err
 		}
 		if hasTwoAdministrators, err = v.HasTwoPlatformAdmins(); err != nil || hasTwoAdministrators {
@@ -230,7 +234,8 @@ func (g *GoLive) clusterConditions(isPlatform bool) (all Conditions, err error) 
 		failIf(!hasBackup, "there is no backup", fix("gatehouse backup enable --to DIR --keys-to DIR --new-secret")),
 		failIf(!g.Backup.HasCopy(), "the first backup is not written yet", fix("gatehouse backup status")))
 	all.add(AdministratorsCondition, administratorsTitle,
-		failIf(!hasTwoAdministrators, "the cluster has only one administrator", fix(appoint+" --role platform_admin")))
+		failIf(!hasTwoAdministrators, "the cluster has only one administrator", fix(appoint+" --role platform_admin")),
+		failIf(hasSoleAppointer, "the tenant that runs the cluster has only one tenant_admin, who can appoint others alone", fix(createAdministrator)))
 	return all, nil
 }
 
@@ -286,20 +291,29 @@ func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Condi
 
 	all.add(AdministratorsCondition, administratorsTitle,
 		failIf(!hasTwoAdministrators, "the tenant has only one administrator (an invited user counts after the first sign-in)", appoint))
-	all.add(RetentionCondition, "Data is deleted in time", checkRetention(retention))
+	all = append(all, retentionCondition(retention))
 	all.add(ScreeningCondition, "Customers are screened",
 		failIf(gap != "", gap+" (a compliance officer imports one, or two people run 'gatehouse lists elsewhere')",
 			"gatehouse lists import FILE && gatehouse lists activate LIST"))
 	return all, nil
 }
 
-// checkRetention also passes periods that are approved, and only wait for their day.
-func checkRetention(r *command.Retention) finding {
+// retentionCondition is also met by periods that are approved and only wait for their day, and then says when that is.
+func retentionCondition(r *command.Retention) api.GoLiveItem {
+	var found finding
 	switch {
-	case r.GetPeriods() != nil || r.GetFromNs() != 0:
-		return finding{}
+	case r.GetPeriods() != nil:
+	case r.GetFromNs() != 0:
+		from := time.Unix(0, r.FromNs).UTC().Format("2006-01-02 15:04 MST")
+		found = finding{"the approved periods take effect at " + from + ", and nothing is deleted before", "gatehouse retention show"}
 	case r.GetNext() != nil:
-		return finding{"a second person must approve the retention periods", "gatehouse retention approve " + state.PeriodFlags(r.Next)}
+		found = finding{"a second person must approve the retention periods", "gatehouse retention approve " + state.PeriodFlags(r.Next)}
+	default:
+		found = finding{"there are no retention periods", "gatehouse retention set --pictures 5y --templates 5y --results 5y"}
 	}
-	return finding{"there are no retention periods", "gatehouse retention set --pictures 5y --templates 5y --results 5y"}
+
+	var one Conditions
+	one.add(RetentionCondition, "Data is deleted in time", found)
+	one[0].Ok = r.GetPeriods() != nil || r.GetFromNs() != 0
+	return one[0]
 }

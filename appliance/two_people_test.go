@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testtier"
 )
 
@@ -46,4 +47,38 @@ func TestNewSharesTakeTwoOnceATenantIsLive(t *testing.T) {
 	add(shares).Refused(t, "awaits-approval")
 	anna.Do(t, "DELETE", "/v1/seal/slots/"+first, nil).Want(t, 200)
 	anna.Do(t, "DELETE", "/v1/seal/slots/"+second, nil).Refused(t, "last-one")
+}
+
+func TestAKeyThatAwaitsApprovalLearnsNoMoreThanAStranger(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	revoked := n.Home.NewKey(t, access.Auditor)
+	n.Home.Colleague(t)
+	n.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
+	proposed := n.Home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"new","roles":["reviewer"]}`)).Refused(t, "awaits-approval")
+
+	detail := n.As(proposed.Text(t, "secret")).Do(t, "GET", "/v1/cases", nil).Want(t, 401).Text(t, "detail")
+	assert.Contains(t, detail, "awaits approval")
+	assert.Equal(t, detail, revoked.Do(t, "GET", "/v1/cases", nil).Want(t, 401).Text(t, "detail"))
+}
+
+func TestRemovingATenantsKeyTakesTwo(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
+	t.Parallel()
+	n := appliancetest.Start(t, withTenantKeys(hsmtest.New(t)))
+	anna, ben := n.Home.Admin, n.Home.NewKey(t, access.PlatformAdmin, access.TenantAdmin)
+	bank := n.Tenant(t)
+	bank.Colleague(t)
+	path := "/v1/tenants/" + bank.ID + "/key"
+	anna.Do(t, "PUT", path, appliancetest.JSON(`{"hsm_key":"bank","create":true}`)).Want(t, 200)
+
+	move := func() *appliancetest.Response {
+		return anna.Do(t, "PUT", path, appliancetest.JSON(`{"hsm_key":"her own","create":true}`))
+	}
+	move().Refused(t, "awaits-approval")
+	id := anna.Do(t, "DELETE", path, nil).Refused(t, "awaits-approval").Text(t, "proposal")
+	ben.Do(t, "PUT", "/v1/approvals/"+id, nil).Want(t, 200)
+	move().Refused(t, "awaits-approval")
+	anna.Do(t, "DELETE", path, nil).Want(t, 200)
 }
