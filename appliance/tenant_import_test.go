@@ -39,6 +39,7 @@ import (
 type movingTenant struct {
 	id        string
 	staff     *appliancetest.Client // has all roles of a tenant
+	admin     *appliancetest.Client // the first administrator
 	sender    *appliancetest.Client // has sent the sessions, and is no administrator
 	ids       map[string]string     // ids, by the names that they have in paths
 	responses map[string]string     // responses by path
@@ -52,6 +53,7 @@ func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 	home, p := n.Tenant(t), appliancetest.Evidence(t)
 	m := &movingTenant{id: home.ID, ids: map[string]string{"slot": "selfie", "list": "watch"}}
 	c := home.NewKey(t, access.Roles()[2:]...)
+	m.admin = home.Admin
 	m.sender = c
 	for range reads {
 		c.Do(t, "GET", "/v1/audit/events?limit=1", nil).Want(t, 200)

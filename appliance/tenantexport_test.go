@@ -92,7 +92,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	anna.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
 	removed := m.staff.Do(t, "DELETE", "/v1/provider", nil)
 	assert.Less(t, removed.Status, 300, "removing the provider: Status: %s", removed.Body)
-	m.sender.Approve(t, m.staff.Do(t, "DELETE", "/v1/webhooks/"+m.ids["webhook"], nil))
+	m.admin.Approve(t, m.staff.Do(t, "DELETE", "/v1/webhooks/"+m.ids["webhook"], nil))
 	m.sender.Approve(t, m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil))
 	if list := l.requireAudited(t, anna, "listTenantErasures", at+"/erasures", nil, failAtEvent, loseResponse); !bytes.Contains(list.Body,
 		[]byte(m.ids["subject"])) {
