@@ -45,6 +45,7 @@ func (e Edit) DropProposals() (homes []string, _ error) {
 	}
 	for _, open := range onlyKinds(stored, ProposedTrust, ProposedListVersion, ProposedImport) {
 		e.Del(table.Proposals, keyOfProposal(open))
+		homes = append(homes, open.Home)
 	}
 	if err := e.moveLegacyProposals(); err != nil {
 		return nil, err
@@ -56,5 +57,5 @@ func (e Edit) DropProposals() (homes []string, _ error) {
 		homes = append(homes, open.Home)
 		err = cmp.Or(err, e.discardProposal(open))
 	}
-	return slices.Compact(homes), err
+	return slices.Compact(slices.Sorted(slices.Values(homes))), err
 }

@@ -329,7 +329,7 @@ func (a *applier) moveLegacyProposals() error {
 	return a.moveToTable(ofCluster)
 }
 
-// moveLegacyProposalsOf does that for one tenant. It also serves an imported one, whose drafts come without their proposals.
+// moveLegacyProposalsOf does that for one tenant. It also serves one that is imported from an earlier release.
 func (a *applier) moveLegacyProposalsOf(tenant string) error {
 	if rule.IsLegacy(a, sinceProposalTable) {
 		return nil

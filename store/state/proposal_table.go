@@ -162,7 +162,7 @@ func argumentsOf(open *command.OpenProposal) string {
 	return ""
 }
 
-// checkProposals checks that each proposal is stored under its own key, and that the draft which it names still exists.
+// checkProposals checks that each proposal is stored under its own key, and that what it names still exists.
 func (c *checker) checkProposals(tenant string) error {
 	return c.EachRow(table.Proposals, table.TenantPrefix(tenant), func(k, v []byte) error {
 		open := &command.OpenProposal{}
@@ -170,8 +170,16 @@ func (c *checker) checkProposals(tenant string) error {
 			return err
 		}
 
-		isValid := kindOf(open) != 0 && bytes.Equal(keyOfProposal(open), k)
-		switch kindOf(open) {
+		kind := kindOf(open)
+		isValid := kind != 0 && bytes.Equal(keyOfProposal(open), k) && kind.Spec().IsHeld == (open.Held != nil)
+		switch kind {
+		case ProposedRules, ProposedSettings:
+			status := rule.LoadOrNil[command.Standing](c, table.PolicyStatuses, tenant, open.Kind)
+			isValid = isValid && status != nil && open.Policy != nil && open.Policy.Number <= status.Newest
+		case ProposedRetention:
+			isValid = isValid && areValidPeriods(open.Periods)
+		case ProposedImportUndo:
+			isValid = isValid && rule.LoadOrNil[command.CustomerImport](c, table.CustomerImports, tenant, open.Object).GetState() == ImportApproved
 		case ProposedTrust:
 			isValid = isValid && rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant).GetTrustWaiting().GetId() == open.Object
 		case ProposedListVersion:

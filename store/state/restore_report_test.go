@@ -145,6 +145,9 @@ func inherit(t testing.TB, s, newest *state.State) []restore.Note {
 			continue
 		}
 		kinds += " tenant_deleted import_dropped" // it may have had rows anywhere
+		if slices.Contains([]string{"standings", "lists", "tenants", "subjects", "blobs", "customer_imports"}, name) {
+			kinds += " proposal_gone" // with its draft
+		}
 		if !slices.ContainsFunc(report, func(n restore.Note) bool { return slices.Contains(strings.Fields(kinds), n.Kind) }) {
 			t.Errorf("Inherit changed %s and reported none of %q", name, kinds)
 		}

@@ -81,14 +81,19 @@ var importedMessages = map[table.Table]rowShape{
 	table.Findings:         {3, &command.Finding{}},
 	table.CustomerImports:  {2, &command.CustomerImport{}},
 	table.Persons:          {2, &command.Person{}},
+	table.Proposals:        {3, &command.OpenProposal{}},
 }
 
 // StaysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
 // destruction of its keys, what its galleries have to catch up on, its model migrations, and who is signed in there.
 func StaysBehind(t table.Table, k []byte) bool {
 	switch t {
-	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime, table.Proposals:
+	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime:
 		return true
+	case table.Proposals: // a held command is sealed for this cluster
+		parts := table.SplitKey(k, 3)
+		kind := kindOf(&command.OpenProposal{Kind: parts[min(1, len(parts)-1)]})
+		return kind == 0 || kind.Spec().IsHeld || kind.Spec().isOfCluster
 	case table.Deadlines:
 		kind := table.FirstPart(k[min(8, len(k)):])
 		return kind == deadlineLogin || kind == deadlineBackoff
@@ -157,6 +162,8 @@ func isWellFormedRow(t table.Table, parts int, k, v []byte) bool {
 		return len(all) == 2 && len(last) == 8 && len(v) == tlog.HashSize
 	case table.Sharers:
 		return len(all) == 2 && len(last) > sha256.Size
+	case table.Proposals: // some kinds have no object
+		return len(all) == parts
 	case table.Revisions, table.FollowUps:
 		return len(all) == 2 && len(v) == 8
 	case table.Clients, table.Users: // the id is a principal, as the holder of the setup code is
