@@ -15,8 +15,29 @@ import (
 	"gatehouse/store/state"
 )
 
-// sampleSize limits the newest events of one kind that the preview reads, each of which is verified against its log.
-const sampleSize = 500
+const (
+	// sampleSize limits the newest events of one kind that the preview reads, each of which is verified against its log.
+	sampleSize = 500
+	// readBudget is how many reads of results the keys of a tenant's branches share. Verifying one takes up to a millisecond,
+	// so a full sample for each of some hundred branches would outlast the request.
+	readBudget = 10_000
+	// minReads is enough to find a central system, nearly all of whose reads are of other branches.
+	minReads = 10
+)
+
+// readsPerKey returns how many of its newest reads are examined for each key that will be confined to its branch.
+func readsPerKey(clients []*command.Client) int {
+	confined := 0
+	for _, c := range clients {
+		if willBeConfined(c) {
+			confined++
+		}
+	}
+	return min(max(readBudget/max(confined, 1), minReads), sampleSize)
+}
+
+// willBeConfined reports whether a key loses its access to other branches.
+func willBeConfined(c *command.Client) bool { return isOperator(c) && c.Branch != "" && !c.OwnBranch }
 
 // warnings returns what else would stop or change for a tenant, each with its step.
 func (s *Service) warnings(ctx context.Context, tenant string) ([]string, error) {
@@ -37,8 +58,9 @@ func (s *Service) warnings(ctx context.Context, tenant string) ([]string, error)
 	}
 
 	all := []string{}
+	maxReads := readsPerKey(clients)
 	for _, client := range clients {
-		own, err := s.keyWarnings(ctx, client)
+		own, err := s.keyWarnings(ctx, client, maxReads)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +82,7 @@ func (s *Service) warnings(ctx context.Context, tenant string) ([]string, error)
 }
 
 // keyWarnings returns what an operator's key has done lately, and will no longer be allowed to.
-func (s *Service) keyWarnings(ctx context.Context, c *command.Client) (all []string, err error) {
+func (s *Service) keyWarnings(ctx context.Context, c *command.Client, maxReads int) (all []string, err error) {
 	if !isOperator(c) {
 		return nil, nil
 	}
@@ -77,11 +99,11 @@ func (s *Service) keyWarnings(ctx context.Context, c *command.Client) (all []str
 			all = append(all, fmt.Sprintf("the key %s (%s) screens names, which an operator no longer may; give that program a reviewer's key", c.Id, c.Name))
 		}
 	}
-	if c.Branch == "" || c.OwnBranch {
+	if !willBeConfined(c) {
 		return all, nil
 	}
 
-	reads, err := recent(audit.AccessResult, sampleSize)
+	reads, err := recent(audit.AccessResult, maxReads)
 	if err != nil {
 		return nil, err
 	}
