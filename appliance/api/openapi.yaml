@@ -2731,7 +2731,7 @@ paths:
       summary: Approve a proposal
       description: |
         It takes effect as the act of both people. You need the role that the act needs, and must not be its proposer.
-        A vote or a judgement can only be given in its case.
+        A vote or a judgement can only be given in its case. Many acts are audited by their own event, with `proposed_by`, in place of `config.approve`.
       responses:
         "200": {description: Approved, content: {application/json: {schema: {$ref: "#/components/schemas/SettledApproval"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}

@@ -21694,9 +21694,9 @@ type Marks struct {
 	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                          // the selfie has passed as live, or is neither a copy nor the document's holder
 	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                  // it looks like a copy, a screen or a mask
 	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`               // it is not the reference's face on file
-	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"`   // the document names somebody else than the reference
+	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"`   // the document names another person than the reference
 	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`         // the document is on file with another face
-	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                    // a new selfie shows somebody else than the one that a finding is attached to
+	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                    // a new selfie shows another person than the one that a finding is attached to
 	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                  // the selfie has a usable face, which has neither passed as live nor looks like a copy
 	FollowsAttack bool                   `protobuf:"varint,530,opt,name=follows_attack,json=followsAttack,proto3" json:"follows_attack,omitempty"` // it counts as replayed only because an attack came before it
 	SignedFace    bool                   `protobuf:"varint,440,opt,name=signed_face,json=signedFace,proto3" json:"signed_face,omitempty"`          // the selfie matches the portrait in a wallet's credential
