@@ -43,6 +43,15 @@ func goLiveWithoutAList(t *testing.T, n *appliancetest.Node, tenant string) {
 	require.NoError(t, err)
 }
 
+// activateOnlyList gives a live tenant its own list as its only sanctions list, which takes two officers.
+func activateOnlyList(t *testing.T, one, other *appliancetest.Client) {
+	t.Helper()
+	file := appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte("id,name,category\np-1,Utopia Trading,sanctions\n")}
+	form := appliancetest.Form(t, file, appliancetest.Part{Name: "list", Bytes: []byte("own")})
+	version := one.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")
+	other.Approve(t, one.Do(t, "POST", "/v1/lists/own/activate", appliancetest.JSON(map[string]string{"version": version})))
+}
+
 func TestSessionWaitsUntilTwoWaiveTheLists(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
@@ -79,7 +88,7 @@ func TestAlarmWhileApprovalsAreStopped(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
 	bank, other := n.Tenant(t), n.Tenant(t)
-	officer := bank.Key(t, access.Compliance)
+	officer, second := bank.NewKey(t, access.Compliance), bank.NewKey(t, access.Compliance)
 	goLiveWithoutAList(t, n, bank.ID)
 
 	assert.Contains(t, stoppedApprovals(t, bank.Admin), "sessions waiting: 0", "what the tenant sees")
@@ -87,7 +96,7 @@ func TestAlarmWhileApprovalsAreStopped(t *testing.T) {
 	assert.Contains(t, stoppedApprovals(t, n.Home.Admin), bank.ID, "what the cluster's administrators see")
 	assert.Empty(t, stoppedApprovals(t, other.Admin), "what another tenant sees")
 
-	activateOwnList(t, officer, "own", "sanctions")
+	activateOnlyList(t, officer, second)
 	assert.Empty(t, stoppedApprovals(t, bank.Admin), "what the tenant sees with a list")
 	testwait.For(t, "the end of the node's alarm", func() bool { return stoppedApprovals(t, n.Home.Admin) == "" })
 }
@@ -98,7 +107,8 @@ func TestWaitingSessionOutlastsItsLeaderAndItsCluster(t *testing.T) {
 	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
 	first := c.Nodes[0]
-	teller, officer := first.Home.Key(t, access.Operator), first.Home.Key(t, access.Compliance)
+	teller := first.Home.Key(t, access.Operator)
+	officer, second := first.Home.NewKey(t, access.Compliance), first.Home.NewKey(t, access.Compliance)
 	source := enableBackup(t, first, t.TempDir(), t.TempDir())
 	goLiveWithoutAList(t, first, first.Home.ID)
 	session := "/v1/sessions/" + teller.Filled(t)
@@ -109,7 +119,7 @@ func TestWaitingSessionOutlastsItsLeaderAndItsCluster(t *testing.T) {
 	_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: source, Data: data, Copy: true}, time.Now())
 	require.NoError(t, err)
 	stateWithAList := func(n *appliancetest.Node) string {
-		activateOwnList(t, n.At(officer), "own", "sanctions")
+		activateOnlyList(t, n.At(officer), n.At(second))
 		return n.At(teller).Do(t, "GET", session+"?wait=30s&until=final", nil).Want(t, 200).Text(t, "state")
 	}
 
