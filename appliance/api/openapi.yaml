@@ -417,7 +417,7 @@ paths:
       x-client: AddSlot
       tags: [administration]
       summary: Add another way to unseal
-      description: If the answer is `awaits-approval`, repeat the request within a day of the approval.
+      description: If the answer is `awaits-approval`, repeat the request after the approval.
       requestBody:
         required: true
         content:
@@ -1711,7 +1711,7 @@ paths:
       x-client: RemoveTenantKey
       tags: [administration]
       summary: Stop using a tenant's key in the HSM
-      description: It needs that key, so it cannot unlock a tenant whose key was withdrawn. After `awaits-approval`, repeat the request within a day of the approval.
+      description: It needs that key, so it cannot unlock a tenant whose key was withdrawn. After `awaits-approval`, repeat the request after the approval.
       responses:
         "200": {description: An empty list, content: {application/json: {schema: {$ref: "#/components/schemas/TenantKeys"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4447,7 +4447,7 @@ paths:
       operationId: setRetention
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: true, locked: true}
-      x-four-eyes: when the periods are first set, and whenever one is shortened
+      x-four-eyes: when a tenant with sessions first sets the periods, and whenever one is shortened
       x-audit: config.propose
       x-client: SetRetention
       tags: [retention]

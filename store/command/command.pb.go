@@ -5654,110 +5654,6 @@ func (x *TenantKeyPlan) GetHsmKey() string {
 	return ""
 }
 
-type Permits struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Granted       []*GrantedPermit       `protobuf:"bytes,1,rep,name=granted,proto3" json:"granted,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Permits) Reset() {
-	*x = Permits{}
-	mi := &file_command_proto_msgTypes[76]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Permits) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Permits) ProtoMessage() {}
-
-func (x *Permits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Permits.ProtoReflect.Descriptor instead.
-func (*Permits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
-}
-
-func (x *Permits) GetGranted() []*GrantedPermit {
-	if x != nil {
-		return x.Granted
-	}
-	return nil
-}
-
-type GrantedPermit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Permit        *Permit                `protobuf:"bytes,1,opt,name=permit,proto3" json:"permit,omitempty"`
-	By            *Actor                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"` // the second person
-	AtNs          int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GrantedPermit) Reset() {
-	*x = GrantedPermit{}
-	mi := &file_command_proto_msgTypes[77]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GrantedPermit) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GrantedPermit) ProtoMessage() {}
-
-func (x *GrantedPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GrantedPermit.ProtoReflect.Descriptor instead.
-func (*GrantedPermit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
-}
-
-func (x *GrantedPermit) GetPermit() *Permit {
-	if x != nil {
-		return x.Permit
-	}
-	return nil
-}
-
-func (x *GrantedPermit) GetBy() *Actor {
-	if x != nil {
-		return x.By
-	}
-	return nil
-}
-
-func (x *GrantedPermit) GetAtNs() int64 {
-	if x != nil {
-		return x.AtNs
-	}
-	return 0
-}
-
 // AcknowledgeAlarm ends an alarm about past events.
 type AcknowledgeAlarm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5769,7 +5665,7 @@ type AcknowledgeAlarm struct {
 
 func (x *AcknowledgeAlarm) Reset() {
 	*x = AcknowledgeAlarm{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5781,7 +5677,7 @@ func (x *AcknowledgeAlarm) String() string {
 func (*AcknowledgeAlarm) ProtoMessage() {}
 
 func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5794,7 +5690,7 @@ func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAlarm.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAlarm) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AcknowledgeAlarm) GetHome() string {
@@ -5821,7 +5717,7 @@ type Acknowledgements struct {
 
 func (x *Acknowledgements) Reset() {
 	*x = Acknowledgements{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5833,7 +5729,7 @@ func (x *Acknowledgements) String() string {
 func (*Acknowledgements) ProtoMessage() {}
 
 func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5846,7 +5742,7 @@ func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledgements.ProtoReflect.Descriptor instead.
 func (*Acknowledgements) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Acknowledgements) GetOccurrences() []string {
@@ -5870,7 +5766,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +5778,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +5791,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -5932,7 +5828,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5944,7 +5840,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5957,7 +5853,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Signed) GetLog() string {
@@ -6004,7 +5900,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6016,7 +5912,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6029,7 +5925,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -6077,7 +5973,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6089,7 +5985,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6102,7 +5998,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -6128,7 +6024,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6140,7 +6036,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6153,7 +6049,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -6173,7 +6069,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6185,7 +6081,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6198,7 +6094,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Join) GetInvitation() string {
@@ -6233,7 +6129,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6245,7 +6141,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6258,7 +6154,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -6333,7 +6229,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6345,7 +6241,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6358,7 +6254,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -6379,7 +6275,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6391,7 +6287,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6404,7 +6300,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Reassign) GetSession() string {
@@ -6437,7 +6333,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6449,7 +6345,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6462,7 +6358,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -6489,7 +6385,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6397,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6410,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -6575,7 +6471,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6587,7 +6483,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6600,7 +6496,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -6619,7 +6515,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6631,7 +6527,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6644,7 +6540,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -6668,7 +6564,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6680,7 +6576,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6693,7 +6589,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Settled) GetTenant() string {
@@ -6741,7 +6637,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6753,7 +6649,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6766,7 +6662,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -6799,7 +6695,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6811,7 +6707,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6824,7 +6720,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -6886,7 +6782,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6898,7 +6794,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6911,7 +6807,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -6937,7 +6833,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6949,7 +6845,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6962,7 +6858,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -6985,7 +6881,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6997,7 +6893,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7010,7 +6906,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Seen) GetTenant() string {
@@ -7051,7 +6947,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7063,7 +6959,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7076,7 +6972,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -7102,7 +6998,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7114,7 +7010,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7127,7 +7023,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -7153,7 +7049,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7165,7 +7061,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7178,7 +7074,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -7234,7 +7130,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7246,7 +7142,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7259,7 +7155,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -7292,7 +7188,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7304,7 +7200,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7317,7 +7213,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -7338,7 +7234,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7350,7 +7246,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7363,7 +7259,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -7397,7 +7293,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7409,7 +7305,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7422,7 +7318,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -7457,7 +7353,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7469,7 +7365,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7482,7 +7378,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -7561,7 +7457,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7573,7 +7469,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7586,7 +7482,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -7629,7 +7525,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7641,7 +7537,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7654,7 +7550,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -7694,7 +7590,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7706,7 +7602,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7719,7 +7615,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -7738,7 +7634,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7750,7 +7646,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7763,7 +7659,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -7782,7 +7678,7 @@ type SetFaceIndex struct {
 
 func (x *SetFaceIndex) Reset() {
 	*x = SetFaceIndex{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7794,7 +7690,7 @@ func (x *SetFaceIndex) String() string {
 func (*SetFaceIndex) ProtoMessage() {}
 
 func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7807,7 +7703,7 @@ func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaceIndex.ProtoReflect.Descriptor instead.
 func (*SetFaceIndex) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetFaceIndex) GetEnabled() bool {
@@ -7827,7 +7723,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7839,7 +7735,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7852,7 +7748,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -7879,7 +7775,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7891,7 +7787,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7904,7 +7800,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -7932,7 +7828,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7944,7 +7840,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7957,7 +7853,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -8000,7 +7896,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8012,7 +7908,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8025,7 +7921,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -8112,7 +8008,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8124,7 +8020,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8137,7 +8033,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -8188,7 +8084,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8200,7 +8096,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8213,7 +8109,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -8259,7 +8155,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8271,7 +8167,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8284,7 +8180,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *TenantExport) GetId() string {
@@ -8346,7 +8242,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8358,7 +8254,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8371,7 +8267,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -8445,7 +8341,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8457,7 +8353,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8470,7 +8366,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -8527,7 +8423,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8539,7 +8435,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8552,7 +8448,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ImportList) GetList() string {
@@ -8593,7 +8489,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8605,7 +8501,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8618,7 +8514,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ActivateList) GetList() string {
@@ -8647,7 +8543,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8659,7 +8555,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8672,7 +8568,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *UndoList) GetList() string {
@@ -8712,7 +8608,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8724,7 +8620,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8737,7 +8633,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RemoveList) GetList() string {
@@ -8771,7 +8667,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8783,7 +8679,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8796,7 +8692,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -8917,7 +8813,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8929,7 +8825,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8942,7 +8838,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -8991,7 +8887,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9003,7 +8899,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9016,7 +8912,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *EntryRef) GetList() string {
@@ -9045,7 +8941,7 @@ type EntryAlias struct {
 
 func (x *EntryAlias) Reset() {
 	*x = EntryAlias{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9057,7 +8953,7 @@ func (x *EntryAlias) String() string {
 func (*EntryAlias) ProtoMessage() {}
 
 func (x *EntryAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9070,7 +8966,7 @@ func (x *EntryAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryAlias.ProtoReflect.Descriptor instead.
 func (*EntryAlias) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *EntryAlias) GetList() string {
@@ -9103,7 +8999,7 @@ type WaiveLists struct {
 
 func (x *WaiveLists) Reset() {
 	*x = WaiveLists{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9115,7 +9011,7 @@ func (x *WaiveLists) String() string {
 func (*WaiveLists) ProtoMessage() {}
 
 func (x *WaiveLists) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9128,7 +9024,7 @@ func (x *WaiveLists) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaiveLists.ProtoReflect.Descriptor instead.
 func (*WaiveLists) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *WaiveLists) GetEnd() bool {
@@ -9148,7 +9044,7 @@ type ResumeSessions struct {
 
 func (x *ResumeSessions) Reset() {
 	*x = ResumeSessions{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9160,7 +9056,7 @@ func (x *ResumeSessions) String() string {
 func (*ResumeSessions) ProtoMessage() {}
 
 func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9173,7 +9069,7 @@ func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSessions.ProtoReflect.Descriptor instead.
 func (*ResumeSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ResumeSessions) GetSessions() []string {
@@ -9202,7 +9098,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9110,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9123,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -9283,7 +9179,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9295,7 +9191,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9308,7 +9204,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -9444,7 +9340,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9456,7 +9352,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9469,7 +9365,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -9570,7 +9466,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9582,7 +9478,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9595,7 +9491,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -9645,7 +9541,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9657,7 +9553,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9670,7 +9566,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *AlertCount) GetList() string {
@@ -9713,7 +9609,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9725,7 +9621,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9738,7 +9634,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -9788,7 +9684,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9800,7 +9696,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9813,7 +9709,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -9899,7 +9795,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9911,7 +9807,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9924,7 +9820,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -9970,7 +9866,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9982,7 +9878,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9995,7 +9891,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -10064,7 +9960,7 @@ type CustomerImport struct {
 
 func (x *CustomerImport) Reset() {
 	*x = CustomerImport{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10076,7 +9972,7 @@ func (x *CustomerImport) String() string {
 func (*CustomerImport) ProtoMessage() {}
 
 func (x *CustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10089,7 +9985,7 @@ func (x *CustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
 func (*CustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *CustomerImport) GetId() string {
@@ -10207,7 +10103,7 @@ type ChangeCustomerImport struct {
 
 func (x *ChangeCustomerImport) Reset() {
 	*x = ChangeCustomerImport{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10219,7 +10115,7 @@ func (x *ChangeCustomerImport) String() string {
 func (*ChangeCustomerImport) ProtoMessage() {}
 
 func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10232,7 +10128,7 @@ func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
 func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ChangeCustomerImport) GetStep() string {
@@ -10268,7 +10164,7 @@ type ImportCustomer struct {
 
 func (x *ImportCustomer) Reset() {
 	*x = ImportCustomer{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10280,7 +10176,7 @@ func (x *ImportCustomer) String() string {
 func (*ImportCustomer) ProtoMessage() {}
 
 func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10293,7 +10189,7 @@ func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
 func (*ImportCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
@@ -10389,7 +10285,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10401,7 +10297,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10414,7 +10310,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Imported) GetEntries() []*ImportEntry {
@@ -10482,7 +10378,7 @@ type ImportEntry struct {
 
 func (x *ImportEntry) Reset() {
 	*x = ImportEntry{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10494,7 +10390,7 @@ func (x *ImportEntry) String() string {
 func (*ImportEntry) ProtoMessage() {}
 
 func (x *ImportEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10507,7 +10403,7 @@ func (x *ImportEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
 func (*ImportEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ImportEntry) GetImport() string {
@@ -10575,7 +10471,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10587,7 +10483,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10600,7 +10496,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -10619,7 +10515,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10631,7 +10527,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10644,7 +10540,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -10665,7 +10561,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10677,7 +10573,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10690,7 +10586,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -10724,7 +10620,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10736,7 +10632,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10749,7 +10645,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -10775,7 +10671,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10787,7 +10683,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10800,7 +10696,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -10822,7 +10718,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10834,7 +10730,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10847,7 +10743,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -10891,7 +10787,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10903,7 +10799,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10916,7 +10812,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -10955,7 +10851,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10967,7 +10863,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10980,7 +10876,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -10993,7 +10889,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11005,7 +10901,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11018,7 +10914,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -11041,7 +10937,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11053,7 +10949,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11066,7 +10962,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -11114,7 +11010,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11126,7 +11022,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11139,7 +11035,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -11164,7 +11060,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11176,7 +11072,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11189,7 +11085,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 type Reseal struct {
@@ -11201,7 +11097,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11213,7 +11109,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11226,7 +11122,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -11249,7 +11145,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11261,7 +11157,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11274,7 +11170,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Resealed) GetTable() string {
@@ -11324,7 +11220,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11336,7 +11232,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11349,7 +11245,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -11461,7 +11357,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11473,7 +11369,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11486,7 +11382,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Tenant) GetId() string {
@@ -11733,7 +11629,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11745,7 +11641,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11758,7 +11654,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Client) GetId() string {
@@ -11898,7 +11794,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11910,7 +11806,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11923,7 +11819,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Issuer) GetId() string {
@@ -11970,7 +11866,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11982,7 +11878,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11995,7 +11891,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Subject) GetId() string {
@@ -12160,7 +12056,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12172,7 +12068,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12185,7 +12081,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -12242,7 +12138,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12254,7 +12150,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12267,7 +12163,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -12338,7 +12234,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12350,7 +12246,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12363,7 +12259,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Shards) GetTenant() string {
@@ -12398,7 +12294,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12410,7 +12306,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12423,7 +12319,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Wiped) GetNode() string {
@@ -12451,7 +12347,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12463,7 +12359,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12476,7 +12372,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -12521,7 +12417,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12533,7 +12429,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12546,7 +12442,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Ticket) GetLink() string {
@@ -12638,7 +12534,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12650,7 +12546,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12663,7 +12559,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -12705,7 +12601,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12717,7 +12613,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12730,7 +12626,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -12767,7 +12663,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12779,7 +12675,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12792,7 +12688,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -12845,7 +12741,7 @@ type ChangeWallet struct {
 
 func (x *ChangeWallet) Reset() {
 	*x = ChangeWallet{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12857,7 +12753,7 @@ func (x *ChangeWallet) String() string {
 func (*ChangeWallet) ProtoMessage() {}
 
 func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12870,7 +12766,7 @@ func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
 func (*ChangeWallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ChangeWallet) GetSession() string {
@@ -12927,7 +12823,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12939,7 +12835,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12952,7 +12848,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Wallet) GetRequests() uint32 {
@@ -12992,7 +12888,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13004,7 +12900,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13017,7 +12913,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -13087,7 +12983,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13099,7 +12995,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13112,7 +13008,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Session) GetId() string {
@@ -13505,7 +13401,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13517,7 +13413,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13530,7 +13426,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Evidence) GetId() string {
@@ -13671,7 +13567,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13683,7 +13579,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13696,7 +13592,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Result) GetSession() string {
@@ -13743,7 +13639,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13755,7 +13651,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13768,7 +13664,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Template) GetSession() string {
@@ -13840,7 +13736,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13852,7 +13748,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13865,7 +13761,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -13906,7 +13802,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13918,7 +13814,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13931,7 +13827,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -13969,7 +13865,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13981,7 +13877,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13994,7 +13890,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -14073,7 +13969,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14085,7 +13981,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14098,7 +13994,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -14142,7 +14038,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14154,7 +14050,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14167,7 +14063,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -14216,7 +14112,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14228,7 +14124,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14241,7 +14137,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Embedding) GetModel() string {
@@ -14274,7 +14170,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14286,7 +14182,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14299,7 +14195,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ModelPack) GetName() string {
@@ -14362,7 +14258,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14374,7 +14270,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14387,7 +14283,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -14423,7 +14319,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14435,7 +14331,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14448,7 +14344,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -14529,7 +14425,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14541,7 +14437,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14554,7 +14450,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -14612,7 +14508,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14624,7 +14520,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14637,7 +14533,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -14688,7 +14584,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14700,7 +14596,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14713,7 +14609,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -14807,7 +14703,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14819,7 +14715,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14832,7 +14728,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -14880,7 +14776,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +14788,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +14801,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *TrialCount) GetName() string {
@@ -14937,7 +14833,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14949,7 +14845,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14962,7 +14858,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Trial) GetPair() string {
@@ -15022,7 +14918,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15034,7 +14930,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15047,7 +14943,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Enrolment) GetList() string {
@@ -15109,7 +15005,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15121,7 +15017,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15134,7 +15030,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Blocked) GetId() string {
@@ -15207,7 +15103,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15219,7 +15115,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15232,7 +15128,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -15295,7 +15191,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15307,7 +15203,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15320,7 +15216,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -15384,7 +15280,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15396,7 +15292,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15409,7 +15305,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -15448,7 +15344,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15460,7 +15356,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15473,7 +15369,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -15523,7 +15419,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15535,7 +15431,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15548,7 +15444,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -15579,7 +15475,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15591,7 +15487,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15604,7 +15500,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Invitation) GetId() string {
@@ -15664,7 +15560,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15676,7 +15572,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15689,7 +15585,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Member) GetId() string {
@@ -15796,7 +15692,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15808,7 +15704,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15821,7 +15717,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Location) GetNode() string {
@@ -15876,7 +15772,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15888,7 +15784,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15901,7 +15797,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Webhook) GetId() string {
@@ -16011,7 +15907,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16023,7 +15919,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16036,7 +15932,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -16056,7 +15952,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16068,7 +15964,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16081,7 +15977,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -16127,7 +16023,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16139,7 +16035,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16152,7 +16048,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Notice) GetId() string {
@@ -16303,7 +16199,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16315,7 +16211,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16328,7 +16224,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -16387,7 +16283,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16399,7 +16295,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16412,7 +16308,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -16473,7 +16369,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16485,7 +16381,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16498,7 +16394,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Case) GetTenant() string {
@@ -16668,7 +16564,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16680,7 +16576,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16693,7 +16589,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Step) GetAction() string {
@@ -16826,7 +16722,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16838,7 +16734,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16851,7 +16747,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -16896,7 +16792,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16908,7 +16804,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16921,7 +16817,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *User) GetId() string {
@@ -17072,7 +16968,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17084,7 +16980,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17097,7 +16993,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Login) GetAuthn() string {
@@ -17163,7 +17059,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17175,7 +17071,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17188,7 +17084,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Provider) GetTenant() string {
@@ -17284,7 +17180,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17296,7 +17192,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17309,7 +17205,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -17328,7 +17224,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17340,7 +17236,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17353,7 +17249,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -17382,7 +17278,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17394,7 +17290,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17407,7 +17303,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -17491,7 +17387,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17503,7 +17399,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17516,7 +17412,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Group) GetName() string {
@@ -17546,7 +17442,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17558,7 +17454,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17571,7 +17467,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -17617,7 +17513,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17629,7 +17525,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17642,7 +17538,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -17698,7 +17594,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17710,7 +17606,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17723,7 +17619,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -17754,7 +17650,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17766,7 +17662,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17779,7 +17675,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -17828,7 +17724,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17840,7 +17736,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17853,7 +17749,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -17881,7 +17777,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17893,7 +17789,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17906,7 +17802,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -17936,7 +17832,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17948,7 +17844,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17961,7 +17857,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -18006,7 +17902,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18018,7 +17914,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18031,7 +17927,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -18085,7 +17981,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18097,7 +17993,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18110,7 +18006,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Standby) GetId() string {
@@ -18171,7 +18067,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18183,7 +18079,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18196,7 +18092,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -18217,7 +18113,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18229,7 +18125,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18242,7 +18138,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -18277,7 +18173,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18289,7 +18185,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18302,7 +18198,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -18336,7 +18232,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18348,7 +18244,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18361,7 +18257,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -18391,7 +18287,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18403,7 +18299,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18416,7 +18312,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -18473,7 +18369,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18485,7 +18381,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18498,7 +18394,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -18633,7 +18529,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18645,7 +18541,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18658,7 +18554,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -18701,7 +18597,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18713,7 +18609,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18726,7 +18622,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -18767,7 +18663,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18779,7 +18675,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18792,7 +18688,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -18868,7 +18764,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18880,7 +18776,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18893,7 +18789,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Backup) GetTarget() string {
@@ -18964,7 +18860,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18976,7 +18872,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18989,7 +18885,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -19015,7 +18911,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19027,7 +18923,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19040,7 +18936,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -19063,7 +18959,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19075,7 +18971,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19088,7 +18984,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -19132,7 +19028,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19144,7 +19040,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19157,7 +19053,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -19191,7 +19087,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19203,7 +19099,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19216,7 +19112,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -19244,7 +19140,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19256,7 +19152,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19269,7 +19165,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -19351,7 +19247,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19363,7 +19259,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19376,7 +19272,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -19437,7 +19333,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19449,7 +19345,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19462,7 +19358,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -19481,7 +19377,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19493,7 +19389,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19506,7 +19402,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -19532,7 +19428,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19544,7 +19440,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19557,7 +19453,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Hold) GetTenant() string {
@@ -19620,7 +19516,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19632,7 +19528,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19645,7 +19541,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -19697,7 +19593,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19709,7 +19605,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19722,7 +19618,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Policy) GetTenant() string {
@@ -19864,7 +19760,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19876,7 +19772,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19889,7 +19785,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Connector) GetName() string {
@@ -19931,7 +19827,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19943,7 +19839,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19956,7 +19852,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -19985,7 +19881,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19997,7 +19893,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20010,7 +19906,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -20053,7 +19949,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20065,7 +19961,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20078,7 +19974,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -20163,7 +20059,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20175,7 +20071,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20188,7 +20084,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -20228,7 +20124,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20240,7 +20136,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20253,7 +20149,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -20318,19 +20214,20 @@ type OpenProposal struct {
 	// Such a kind has one of these, if its object does not say all.
 	Policy        *Proposal       `protobuf:"bytes,7,opt,name=policy,proto3" json:"policy,omitempty"` // without by and at_ns
 	Periods       *Periods        `protobuf:"bytes,8,opt,name=periods,proto3" json:"periods,omitempty"`
-	Undo          *UndoRetention  `protobuf:"bytes,9,opt,name=undo,proto3" json:"undo,omitempty"`        // that has chosen the periods
-	Version       string          `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"` // of a list
-	Step          *ModelProposal  `protobuf:"bytes,11,opt,name=step,proto3" json:"step,omitempty"`       // only step, percent and budget_ns
-	Backup        *BackupProposal `protobuf:"bytes,12,opt,name=backup,proto3" json:"backup,omitempty"`   // without id, home, by and at_ns
-	Request       *TenantRequest  `protobuf:"bytes,13,opt,name=request,proto3" json:"request,omitempty"` // without home, by and at_ns
-	Reset_        *ResetTime      `protobuf:"bytes,14,opt,name=reset,proto3" json:"reset,omitempty"`     // only to_ns
+	Undo          *UndoRetention  `protobuf:"bytes,9,opt,name=undo,proto3" json:"undo,omitempty"`          // that has chosen the periods
+	Version       string          `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`   // of a list
+	Step          *ModelProposal  `protobuf:"bytes,11,opt,name=step,proto3" json:"step,omitempty"`         // only step, percent and budget_ns
+	Backup        *BackupProposal `protobuf:"bytes,12,opt,name=backup,proto3" json:"backup,omitempty"`     // only target, keys and receiver
+	Request       *TenantRequest  `protobuf:"bytes,13,opt,name=request,proto3" json:"request,omitempty"`   // without home, by and at_ns
+	Reset_        *ResetTime      `protobuf:"bytes,14,opt,name=reset,proto3" json:"reset,omitempty"`       // only to_ns
+	Approval      *Proposal       `protobuf:"bytes,15,opt,name=approval,proto3" json:"approval,omitempty"` // by and at_ns, of an act that its proposer must now carry out
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20342,7 +20239,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20355,7 +20252,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -20456,6 +20353,13 @@ func (x *OpenProposal) GetReset_() *ResetTime {
 	return nil
 }
 
+func (x *OpenProposal) GetApproval() *Proposal {
+	if x != nil {
+		return x.Approval
+	}
+	return nil
+}
+
 type RejectProposal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -20465,7 +20369,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20477,7 +20381,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20490,7 +20394,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -20513,7 +20417,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20525,7 +20429,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20538,7 +20442,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -20590,7 +20494,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20602,7 +20506,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20615,7 +20519,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Quota) GetTenant() string {
@@ -20666,7 +20570,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20678,7 +20582,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20691,7 +20595,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -20742,7 +20646,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20754,7 +20658,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20767,7 +20671,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *List) GetTenant() string {
@@ -20858,7 +20762,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20870,7 +20774,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20883,7 +20787,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -20911,7 +20815,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20923,7 +20827,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20936,7 +20840,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -20977,7 +20881,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20989,7 +20893,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21002,7 +20906,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -21129,7 +21033,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21141,7 +21045,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21154,7 +21058,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *Raised) GetSession() string {
@@ -21237,7 +21141,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21249,7 +21153,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21262,7 +21166,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -21305,7 +21209,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21317,7 +21221,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21330,7 +21234,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *ListVersion) GetId() string {
@@ -21513,7 +21417,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21525,7 +21429,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21538,7 +21442,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *ListFile) GetName() string {
@@ -21589,7 +21493,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21601,7 +21505,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21614,7 +21518,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -21707,7 +21611,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21719,7 +21623,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21732,7 +21636,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -21826,7 +21730,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21838,7 +21742,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21851,7 +21755,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *Past) GetApproved() bool {
@@ -21910,7 +21814,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21922,7 +21826,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21935,7 +21839,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *Finding) GetSession() string {
@@ -22034,7 +21938,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22046,7 +21950,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22059,7 +21963,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -22099,7 +22003,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22111,7 +22015,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22124,7 +22028,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{276}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *Filing) GetSession() string {
@@ -22187,7 +22091,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22199,7 +22103,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22212,7 +22116,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{277}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -22256,7 +22160,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22268,7 +22172,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22281,7 +22185,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{278}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -22416,7 +22320,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22428,7 +22332,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22441,7 +22345,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{279}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -22483,7 +22387,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22495,7 +22399,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22508,7 +22412,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{280}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -22546,7 +22450,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22558,7 +22462,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22571,7 +22475,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{281}
+	return file_command_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -22625,7 +22529,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22637,7 +22541,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22650,7 +22554,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{282}
+	return file_command_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -22672,7 +22576,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22684,7 +22588,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22697,7 +22601,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{283}
+	return file_command_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -22740,7 +22644,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22752,7 +22656,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22765,7 +22669,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{284}
+	return file_command_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -22810,7 +22714,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22822,7 +22726,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22835,7 +22739,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{285}
+	return file_command_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -22936,7 +22840,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22948,7 +22852,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22961,7 +22865,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{286}
+	return file_command_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *Impostor) GetSession() string {
@@ -23484,13 +23388,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06shares\x18\x06 \x01(\rR\x06shares\"@\n" +
 	"\rTenantKeyPlan\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x17\n" +
-	"\ahsm_key\x18\x02 \x01(\tR\x06hsmKey\"E\n" +
-	"\aPermits\x12:\n" +
-	"\agranted\x18\x01 \x03(\v2 .gatehouse.command.GrantedPermitR\agranted\"\x81\x01\n" +
-	"\rGrantedPermit\x121\n" +
-	"\x06permit\x18\x01 \x01(\v2\x19.gatehouse.command.PermitR\x06permit\x12(\n" +
-	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
-	"\x05at_ns\x18\x03 \x01(\x03R\x04atNs\"H\n" +
+	"\ahsm_key\x18\x02 \x01(\tR\x06hsmKey\"H\n" +
 	"\x10AcknowledgeAlarm\x12\x12\n" +
 	"\x04home\x18\x01 \x01(\tR\x04home\x12 \n" +
 	"\voccurrences\x18\x02 \x03(\tR\voccurrences\"4\n" +
@@ -24816,7 +24714,7 @@ const file_command_proto_rawDesc = "" +
 	"\breplaced\x18\x05 \x01(\bR\breplaced\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\x04R\n" +
 	"replacedBy\x12\x17\n" +
-	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\xd9\x04\n" +
+	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\x92\x05\n" +
 	"\fOpenProposal\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04home\x18\x02 \x01(\tR\x04home\x12\x16\n" +
@@ -24832,7 +24730,8 @@ const file_command_proto_rawDesc = "" +
 	"\x04step\x18\v \x01(\v2 .gatehouse.command.ModelProposalR\x04step\x129\n" +
 	"\x06backup\x18\f \x01(\v2!.gatehouse.command.BackupProposalR\x06backup\x12:\n" +
 	"\arequest\x18\r \x01(\v2 .gatehouse.command.TenantRequestR\arequest\x122\n" +
-	"\x05reset\x18\x0e \x01(\v2\x1c.gatehouse.command.ResetTimeR\x05reset\" \n" +
+	"\x05reset\x18\x0e \x01(\v2\x1c.gatehouse.command.ResetTimeR\x05reset\x127\n" +
+	"\bapproval\x18\x0f \x01(\v2\x1b.gatehouse.command.ProposalR\bapproval\" \n" +
 	"\x0eRejectProposal\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x8d\x01\n" +
 	"\bProposal\x12\x16\n" +
@@ -25306,7 +25205,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 292)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 290)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -25386,521 +25285,517 @@ var file_command_proto_goTypes = []any{
 	(*Permit)(nil),                        // 75: gatehouse.command.Permit
 	(*SlotPlan)(nil),                      // 76: gatehouse.command.SlotPlan
 	(*TenantKeyPlan)(nil),                 // 77: gatehouse.command.TenantKeyPlan
-	(*Permits)(nil),                       // 78: gatehouse.command.Permits
-	(*GrantedPermit)(nil),                 // 79: gatehouse.command.GrantedPermit
-	(*AcknowledgeAlarm)(nil),              // 80: gatehouse.command.AcknowledgeAlarm
-	(*Acknowledgements)(nil),              // 81: gatehouse.command.Acknowledgements
-	(*StartEpoch)(nil),                    // 82: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 83: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 84: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 85: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 86: gatehouse.command.Invite
-	(*Join)(nil),                          // 87: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 88: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 89: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 90: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 91: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 92: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 93: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 94: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 95: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 96: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 97: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 98: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 99: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 100: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 101: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 102: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 103: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 104: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 105: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 106: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 107: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 108: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 109: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 110: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 111: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 112: gatehouse.command.SetTariff
-	(*SetFaceIndex)(nil),                  // 113: gatehouse.command.SetFaceIndex
-	(*SuspendTenant)(nil),                 // 114: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 115: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 116: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 117: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 118: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 119: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 120: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 121: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 122: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 123: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 124: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 125: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 126: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 127: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 128: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 129: gatehouse.command.EntryRef
-	(*EntryAlias)(nil),                    // 130: gatehouse.command.EntryAlias
-	(*WaiveLists)(nil),                    // 131: gatehouse.command.WaiveLists
-	(*ResumeSessions)(nil),                // 132: gatehouse.command.ResumeSessions
-	(*JudgeHit)(nil),                      // 133: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 134: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 135: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 136: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 137: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 138: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 139: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 140: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 141: gatehouse.command.MonitoredCustomer
-	(*CustomerImport)(nil),                // 142: gatehouse.command.CustomerImport
-	(*ChangeCustomerImport)(nil),          // 143: gatehouse.command.ChangeCustomerImport
-	(*ImportCustomer)(nil),                // 144: gatehouse.command.ImportCustomer
-	(*Imported)(nil),                      // 145: gatehouse.command.Imported
-	(*ImportEntry)(nil),                   // 146: gatehouse.command.ImportEntry
-	(*EndMonitoring)(nil),                 // 147: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 148: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 149: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 150: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 151: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 152: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 153: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 154: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 155: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 156: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 157: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 158: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 159: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 160: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 161: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 162: gatehouse.command.Tenant
-	(*Client)(nil),                        // 163: gatehouse.command.Client
-	(*Issuer)(nil),                        // 164: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 165: gatehouse.command.Subject
-	(*Note)(nil),                          // 166: gatehouse.command.Note
-	(*Renewal)(nil),                       // 167: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 168: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 169: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 170: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 171: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 172: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 173: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 174: gatehouse.command.ChangeTicket
-	(*ChangeWallet)(nil),                  // 175: gatehouse.command.ChangeWallet
-	(*Wallet)(nil),                        // 176: gatehouse.command.Wallet
-	(*ExtendTicket)(nil),                  // 177: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 178: gatehouse.command.Session
-	(*Evidence)(nil),                      // 179: gatehouse.command.Evidence
-	(*Result)(nil),                        // 180: gatehouse.command.Result
-	(*Template)(nil),                      // 181: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 182: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 183: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 184: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 185: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 186: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 187: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 188: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 189: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 190: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 191: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 192: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 193: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 194: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 195: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 196: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 197: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 198: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 199: gatehouse.command.Replay
-	(*Head)(nil),                          // 200: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 201: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 202: gatehouse.command.Authority
-	(*Ring)(nil),                          // 203: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 204: gatehouse.command.Invitation
-	(*Member)(nil),                        // 205: gatehouse.command.Member
-	(*Location)(nil),                      // 206: gatehouse.command.Location
-	(*Webhook)(nil),                       // 207: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 208: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 209: gatehouse.command.Secret
-	(*Notice)(nil),                        // 210: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 211: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 212: gatehouse.command.Triage
-	(*Case)(nil),                          // 213: gatehouse.command.Case
-	(*Step)(nil),                          // 214: gatehouse.command.Step
-	(*Desk)(nil),                          // 215: gatehouse.command.Desk
-	(*User)(nil),                          // 216: gatehouse.command.User
-	(*Login)(nil),                         // 217: gatehouse.command.Login
-	(*Provider)(nil),                      // 218: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 219: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 220: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 221: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 222: gatehouse.command.Group
-	(*SetTier)(nil),                       // 223: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 224: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 225: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 226: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 227: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 228: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 229: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 230: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 231: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 232: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 233: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 234: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 235: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 236: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 237: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 238: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 239: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 240: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 241: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 242: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 243: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 244: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 245: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 246: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 247: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 248: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 249: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 250: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 251: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 252: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 253: gatehouse.command.Policy
-	(*Connector)(nil),                     // 254: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 255: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 256: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 257: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 258: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 259: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 260: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 261: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 262: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 263: gatehouse.command.Quota
-	(*Usage)(nil),                         // 264: gatehouse.command.Usage
-	(*List)(nil),                          // 265: gatehouse.command.List
-	(*ListContent)(nil),                   // 266: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 267: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 268: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 269: gatehouse.command.Raised
-	(*Identity)(nil),                      // 270: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 271: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 272: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 273: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 274: gatehouse.command.Marks
-	(*Past)(nil),                          // 275: gatehouse.command.Past
-	(*Finding)(nil),                       // 276: gatehouse.command.Finding
-	(*Basis)(nil),                         // 277: gatehouse.command.Basis
-	(*Filing)(nil),                        // 278: gatehouse.command.Filing
-	(*Person)(nil),                        // 279: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 280: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 281: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 282: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 283: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 284: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 285: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 286: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 287: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 288: gatehouse.command.Impostor
-	nil,                                   // 289: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 290: gatehouse.command.Event.FactsEntry
-	nil,                                   // 291: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 292: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 293: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 294: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 295: google.protobuf.FieldOptions
+	(*AcknowledgeAlarm)(nil),              // 78: gatehouse.command.AcknowledgeAlarm
+	(*Acknowledgements)(nil),              // 79: gatehouse.command.Acknowledgements
+	(*StartEpoch)(nil),                    // 80: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 81: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 82: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 83: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 84: gatehouse.command.Invite
+	(*Join)(nil),                          // 85: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 86: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 87: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 88: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 89: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 90: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 91: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 92: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 93: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 94: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 95: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 96: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 97: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 98: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 99: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 100: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 101: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 102: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 103: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 104: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 105: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 106: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 107: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 108: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 109: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 110: gatehouse.command.SetTariff
+	(*SetFaceIndex)(nil),                  // 111: gatehouse.command.SetFaceIndex
+	(*SuspendTenant)(nil),                 // 112: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 113: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 114: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 115: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 116: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 117: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 118: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 119: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 120: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 121: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 122: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 123: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 124: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 125: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 126: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 127: gatehouse.command.EntryRef
+	(*EntryAlias)(nil),                    // 128: gatehouse.command.EntryAlias
+	(*WaiveLists)(nil),                    // 129: gatehouse.command.WaiveLists
+	(*ResumeSessions)(nil),                // 130: gatehouse.command.ResumeSessions
+	(*JudgeHit)(nil),                      // 131: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 132: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 133: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 134: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 135: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 136: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 137: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 138: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 139: gatehouse.command.MonitoredCustomer
+	(*CustomerImport)(nil),                // 140: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 141: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 142: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 143: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 144: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 145: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 146: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 147: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 148: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 149: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 150: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 151: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 152: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 153: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 154: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 155: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 156: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 157: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 158: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 159: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 160: gatehouse.command.Tenant
+	(*Client)(nil),                        // 161: gatehouse.command.Client
+	(*Issuer)(nil),                        // 162: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 163: gatehouse.command.Subject
+	(*Note)(nil),                          // 164: gatehouse.command.Note
+	(*Renewal)(nil),                       // 165: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 166: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 167: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 168: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 169: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 170: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 171: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 172: gatehouse.command.ChangeTicket
+	(*ChangeWallet)(nil),                  // 173: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 174: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 175: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 176: gatehouse.command.Session
+	(*Evidence)(nil),                      // 177: gatehouse.command.Evidence
+	(*Result)(nil),                        // 178: gatehouse.command.Result
+	(*Template)(nil),                      // 179: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 180: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 181: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 182: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 183: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 184: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 185: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 186: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 187: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 188: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 189: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 190: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 191: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 192: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 193: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 194: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 195: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 196: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 197: gatehouse.command.Replay
+	(*Head)(nil),                          // 198: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 199: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 200: gatehouse.command.Authority
+	(*Ring)(nil),                          // 201: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 202: gatehouse.command.Invitation
+	(*Member)(nil),                        // 203: gatehouse.command.Member
+	(*Location)(nil),                      // 204: gatehouse.command.Location
+	(*Webhook)(nil),                       // 205: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 206: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 207: gatehouse.command.Secret
+	(*Notice)(nil),                        // 208: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 209: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 210: gatehouse.command.Triage
+	(*Case)(nil),                          // 211: gatehouse.command.Case
+	(*Step)(nil),                          // 212: gatehouse.command.Step
+	(*Desk)(nil),                          // 213: gatehouse.command.Desk
+	(*User)(nil),                          // 214: gatehouse.command.User
+	(*Login)(nil),                         // 215: gatehouse.command.Login
+	(*Provider)(nil),                      // 216: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 217: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 218: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 219: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 220: gatehouse.command.Group
+	(*SetTier)(nil),                       // 221: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 222: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 223: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 224: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 225: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 226: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 227: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 228: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 229: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 230: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 231: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 232: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 233: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 234: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 235: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 236: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 237: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 238: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 239: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 240: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 241: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 242: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 243: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 244: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 245: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 246: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 247: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 248: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 249: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 250: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 251: gatehouse.command.Policy
+	(*Connector)(nil),                     // 252: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 253: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 254: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 255: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 256: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 257: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 258: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 259: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 260: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 261: gatehouse.command.Quota
+	(*Usage)(nil),                         // 262: gatehouse.command.Usage
+	(*List)(nil),                          // 263: gatehouse.command.List
+	(*ListContent)(nil),                   // 264: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 265: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 266: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 267: gatehouse.command.Raised
+	(*Identity)(nil),                      // 268: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 269: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 270: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 271: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 272: gatehouse.command.Marks
+	(*Past)(nil),                          // 273: gatehouse.command.Past
+	(*Finding)(nil),                       // 274: gatehouse.command.Finding
+	(*Basis)(nil),                         // 275: gatehouse.command.Basis
+	(*Filing)(nil),                        // 276: gatehouse.command.Filing
+	(*Person)(nil),                        // 277: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 278: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 279: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 280: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 281: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 282: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 283: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 284: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 285: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 286: gatehouse.command.Impostor
+	nil,                                   // 287: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 288: gatehouse.command.Event.FactsEntry
+	nil,                                   // 289: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 290: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 291: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 292: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 293: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	289, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	290, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	188, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	202, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	162, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	163, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	162, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	163, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	188, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	287, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	288, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	186, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	200, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	160, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	161, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	160, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	161, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	186, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	162, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	160, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	188, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	186, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	163, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	178, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	165, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	179, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	161, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	176, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	163, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	177, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	179, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	141, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	127, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	277, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	181, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	179, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	179, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	262, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	165, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	291, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	180, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	181, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	212, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	177, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	139, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	125, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	275, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	179, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	177, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	177, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	260, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	163, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	289, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	178, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	179, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	210, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	41,  // 36: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	39,  // 37: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	127, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	129, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	277, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	274, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	276, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	281, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	292, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	125, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	127, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	275, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	272, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	274, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	279, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	290, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	206, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	129, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	277, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	281, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	130, // 50: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
+	204, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	127, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	275, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	279, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	128, // 50: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
 	41,  // 51: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	212, // 52: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	127, // 53: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	293, // 54: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	210, // 52: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	125, // 53: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	291, // 54: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	60,  // 55: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	54,  // 56: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	54,  // 57: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	262, // 58: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	260, // 58: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	55,  // 59: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	58,  // 60: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
 	64,  // 61: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	198, // 62: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	165, // 63: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	181, // 64: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	201, // 65: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	202, // 66: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	202, // 67: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	196, // 62: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	163, // 63: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	179, // 64: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	199, // 65: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	200, // 66: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	200, // 67: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	76,  // 68: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
 	77,  // 69: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
-	79,  // 70: gatehouse.command.Permits.granted:type_name -> gatehouse.command.GrantedPermit
-	75,  // 71: gatehouse.command.GrantedPermit.permit:type_name -> gatehouse.command.Permit
-	3,   // 72: gatehouse.command.GrantedPermit.by:type_name -> gatehouse.command.Actor
-	83,  // 73: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	203, // 74: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	204, // 75: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	205, // 76: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	206, // 77: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	207, // 78: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	95,  // 79: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	216, // 80: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	217, // 81: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	100, // 82: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	218, // 83: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	253, // 84: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	263, // 85: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	108, // 86: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	165, // 87: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 88: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 89: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	109, // 90: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	122, // 91: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	117, // 92: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 93: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 94: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	119, // 95: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	119, // 96: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	119, // 97: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 98: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 99: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	271, // 100: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	165, // 101: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	267, // 102: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 103: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	127, // 104: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	273, // 105: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	269, // 106: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	269, // 107: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	212, // 108: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	136, // 109: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	137, // 110: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	136, // 111: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	269, // 112: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	41,  // 113: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	212, // 114: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	141, // 115: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	41,  // 116: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	212, // 117: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	165, // 118: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	269, // 119: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	262, // 120: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 121: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	262, // 122: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	3,   // 123: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	142, // 124: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	140, // 125: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	146, // 126: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	179, // 127: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	181, // 128: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	277, // 129: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	287, // 130: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	274, // 131: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	146, // 132: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	167, // 133: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	150, // 134: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	156, // 135: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	160, // 136: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	199, // 137: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 138: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	109, // 139: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	255, // 140: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	122, // 141: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	117, // 142: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	120, // 143: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	121, // 144: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	221, // 145: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	164, // 146: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	108, // 147: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	108, // 148: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	108, // 149: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	35,  // 150: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 151: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 152: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	164, // 153: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	164, // 154: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	166, // 155: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 156: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	168, // 157: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	169, // 158: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	170, // 159: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	179, // 160: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	170, // 161: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	179, // 162: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	171, // 163: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 164: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	274, // 165: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	275, // 166: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	176, // 167: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	145, // 168: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 169: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	187, // 170: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	183, // 171: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	187, // 172: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	186, // 173: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	186, // 174: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	188, // 175: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	188, // 176: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 177: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	188, // 178: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	188, // 179: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	191, // 180: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	192, // 181: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	195, // 182: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	195, // 183: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	195, // 184: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	179, // 185: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 186: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	206, // 187: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	209, // 188: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	207, // 189: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	212, // 190: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 191: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	214, // 192: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	179, // 193: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	214, // 194: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 195: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	206, // 196: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	164, // 197: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	222, // 198: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	221, // 199: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	163, // 200: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	222, // 201: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	226, // 202: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	226, // 203: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	225, // 204: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	231, // 205: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	241, // 206: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	162, // 207: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	163, // 208: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	216, // 209: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	102, // 210: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	244, // 211: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	251, // 212: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	252, // 213: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	241, // 214: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	240, // 215: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 216: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 217: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	242, // 218: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	244, // 219: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	244, // 220: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	244, // 221: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 222: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 223: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	248, // 224: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	246, // 225: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	244, // 226: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 227: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 228: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	251, // 229: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 230: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 231: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	208, // 232: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	254, // 233: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	209, // 234: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 235: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 236: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	262, // 237: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	259, // 238: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	258, // 239: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 240: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 241: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	262, // 242: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
-	244, // 243: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
-	246, // 244: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
-	191, // 245: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
-	240, // 246: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
-	117, // 247: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
-	55,  // 248: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
-	3,   // 249: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	271, // 250: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	271, // 251: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	271, // 252: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	268, // 253: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	267, // 254: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	262, // 255: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	266, // 256: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	268, // 257: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	212, // 258: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	272, // 259: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 260: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 261: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	267, // 262: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 263: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	262, // 264: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	214, // 265: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	274, // 266: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	275, // 267: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	276, // 268: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	127, // 269: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	269, // 270: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	280, // 271: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	280, // 272: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	283, // 273: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	277, // 274: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	280, // 275: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	278, // 276: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	181, // 277: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	212, // 278: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	277, // 279: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	288, // 280: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	141, // 281: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	181, // 282: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	179, // 283: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	294, // 284: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	294, // 285: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	294, // 286: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	294, // 287: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	295, // 288: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 289: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	290, // [290:290] is the sub-list for method output_type
-	290, // [290:290] is the sub-list for method input_type
-	289, // [289:290] is the sub-list for extension type_name
-	284, // [284:289] is the sub-list for extension extendee
-	0,   // [0:284] is the sub-list for field type_name
+	81,  // 70: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	201, // 71: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	202, // 72: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	203, // 73: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	204, // 74: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	205, // 75: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	93,  // 76: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	214, // 77: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	215, // 78: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	98,  // 79: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	216, // 80: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	251, // 81: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	261, // 82: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	106, // 83: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	163, // 84: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 85: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 86: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	107, // 87: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	120, // 88: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	115, // 89: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 90: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 91: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	117, // 92: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	117, // 93: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	117, // 94: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 95: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 96: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	269, // 97: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	163, // 98: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	265, // 99: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 100: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	125, // 101: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	271, // 102: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	267, // 103: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	267, // 104: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	210, // 105: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	134, // 106: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	135, // 107: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	134, // 108: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	267, // 109: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	41,  // 110: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	210, // 111: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	139, // 112: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	41,  // 113: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	210, // 114: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	163, // 115: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	267, // 116: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	260, // 117: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 118: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	260, // 119: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	3,   // 120: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	140, // 121: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	138, // 122: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	144, // 123: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	177, // 124: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	179, // 125: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	275, // 126: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	285, // 127: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	272, // 128: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	144, // 129: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	165, // 130: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	148, // 131: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	154, // 132: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	158, // 133: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	197, // 134: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 135: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	107, // 136: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	253, // 137: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	120, // 138: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	115, // 139: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	118, // 140: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	119, // 141: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	219, // 142: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	162, // 143: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	106, // 144: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	106, // 145: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	106, // 146: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 147: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 148: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 149: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	162, // 150: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	162, // 151: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	164, // 152: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 153: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	166, // 154: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	167, // 155: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	168, // 156: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	177, // 157: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	168, // 158: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	177, // 159: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	169, // 160: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 161: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	272, // 162: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	273, // 163: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	174, // 164: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	143, // 165: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 166: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	185, // 167: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	181, // 168: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	185, // 169: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	184, // 170: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	184, // 171: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	186, // 172: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	186, // 173: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 174: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	186, // 175: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	186, // 176: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	189, // 177: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	190, // 178: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	193, // 179: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	193, // 180: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	193, // 181: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	177, // 182: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 183: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	204, // 184: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	207, // 185: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	205, // 186: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	210, // 187: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 188: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	212, // 189: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	177, // 190: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	212, // 191: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 192: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	204, // 193: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	162, // 194: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	220, // 195: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	219, // 196: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	161, // 197: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	220, // 198: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	224, // 199: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	224, // 200: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	223, // 201: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	229, // 202: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	239, // 203: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	160, // 204: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	161, // 205: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	214, // 206: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	100, // 207: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	242, // 208: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	249, // 209: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	250, // 210: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	239, // 211: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	238, // 212: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 213: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 214: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	240, // 215: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	242, // 216: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	242, // 217: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	242, // 218: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 219: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 220: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	246, // 221: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	244, // 222: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	242, // 223: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 224: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 225: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	249, // 226: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 227: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 228: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	206, // 229: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	252, // 230: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	207, // 231: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 232: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 233: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	260, // 234: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	257, // 235: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	256, // 236: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 237: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 238: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	260, // 239: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	242, // 240: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	244, // 241: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	189, // 242: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	238, // 243: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	115, // 244: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	55,  // 245: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	260, // 246: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
+	3,   // 247: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	269, // 248: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	269, // 249: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	269, // 250: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	266, // 251: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	265, // 252: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	260, // 253: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	264, // 254: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	266, // 255: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	210, // 256: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	270, // 257: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 258: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 259: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	265, // 260: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 261: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	260, // 262: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	212, // 263: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	272, // 264: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	273, // 265: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	274, // 266: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	125, // 267: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	267, // 268: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	278, // 269: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	278, // 270: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	281, // 271: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	275, // 272: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	278, // 273: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	276, // 274: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	179, // 275: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	210, // 276: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	275, // 277: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	286, // 278: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	139, // 279: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	179, // 280: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	177, // 281: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	292, // 282: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	292, // 283: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	292, // 284: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	292, // 285: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	293, // 286: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 287: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	288, // [288:288] is the sub-list for method output_type
+	288, // [288:288] is the sub-list for method input_type
+	287, // [287:288] is the sub-list for extension type_name
+	282, // [282:287] is the sub-list for extension extendee
+	0,   // [0:282] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -25909,15 +25804,15 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[81].OneofWrappers = []any{}
-	file_command_proto_msgTypes[86].OneofWrappers = []any{}
+	file_command_proto_msgTypes[79].OneofWrappers = []any{}
+	file_command_proto_msgTypes[84].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   292,
+			NumMessages:   290,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

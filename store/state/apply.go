@@ -28,10 +28,10 @@ const VersionID = "version"
 type applier struct {
 	rule.Context
 	entryCounters
-	clockSteady bool           // the clock has not jumped recently
-	fault       error          // first fault in a task of this TICK
-	approver    *command.Actor // the second person, if the command approves a proposal
-	afterFlush  func() error   // changes how rows are stored, which is no part of the state hash
+	clockSteady bool                  // the clock has not jumped recently
+	fault       error                 // first fault in a task of this TICK
+	approved    *command.OpenProposal // that the command approves, if any
+	afterFlush  func() error          // changes how rows are stored, which is no part of the state hash
 }
 
 // entryCounters tracks what an entry has used so far.

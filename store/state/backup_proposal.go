@@ -46,7 +46,8 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 		if err := a.requireFourEyesIn(ProposedBackup, open.Home, proposalOf(open)); err != nil {
 			return err
 		}
-		open.Backup.ApprovedBy, action = a.Actor, audit.ConfigApprove
+		open.Approval = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
+		action = audit.ConfigApprove
 	}
 
 	e := a.Events[0]
@@ -154,7 +155,7 @@ func loadBackupProposal(r db.Scanner, ns int64) (*command.BackupProposal, error)
 	if open == nil {
 		return nil, err
 	}
-	if why, err := lapseOf(r, ProposedBackup, open.Home, proposalOf(open), ns); err != nil || why != "" {
+	if why, err := lapseOfProposal(r, open, ns); err != nil || why != "" {
 		return nil, err
 	}
 	return backupProposalOf(open), nil

@@ -104,7 +104,10 @@ func legacyProposalsIn(row proto.Message, home string, policy ProposalKind) (all
 		if row.GetId() != "" {
 			home = row.Home
 			open := add(ProposedBackup, row.Id, row.By, row.AtNs)
-			open.Backup = &command.BackupProposal{Target: row.Target, Keys: row.Keys, Receiver: row.Receiver, ApprovedBy: row.ApprovedBy}
+			open.Backup = &command.BackupProposal{Target: row.Target, Keys: row.Keys, Receiver: row.Receiver}
+			if row.ApprovedBy != nil {
+				open.Approval = &command.Proposal{By: row.ApprovedBy, AtNs: row.AtNs}
+			}
 		}
 	case *command.Clock:
 		if row.Proposal != nil {

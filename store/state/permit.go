@@ -2,8 +2,6 @@ package state
 
 import (
 	"cmp"
-	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,10 +13,7 @@ import (
 
 // Some acts that take two cannot be held as they are. A new slot holds the root key, and a tenant's key without its protection
 // opens the tenant's data, so neither may enter the log on one person's word. The held command is therefore only a permit, with
-// which its proposer repeats the request.
-
-// PermitLife is how long an approved permit can be used. We chose it to span a change of shifts.
-const PermitLife = 24 * time.Hour
+// which its proposer repeats the request. Until then it stays among the proposals, so that it can be rejected, and lapses like them.
 
 // permitAct returns the act that a permit allows. Each person has their own proposal about a node or a tenant.
 func permitAct(p *command.Permit) act {
@@ -34,44 +29,39 @@ func (a *applier) grantPermit(p *command.Permit) error {
 		return rule.Refuse(Malformed)
 	}
 
-	granted, err := validPermits(a, a.MonotonicTime())
-	if err != nil {
-		return err
+	what := permitAct(p)
+	open := cmp.Or(a.approved, a.newProposal(what.kind, a.homeOfActor(), what.object))
+	if open.Held == nil { // it has needed no second person
+		open.Held = &command.Command{Type: a.Type, Id: a.Id, Payload: a.Payload, Events: a.Events}
 	}
-	granted = slices.DeleteFunc(granted, func(g *command.GrantedPermit) bool { return permitAct(g.Permit) == permitAct(p) })
-	return a.storePermits(append(granted, &command.GrantedPermit{Permit: p, By: a.Actor, AtNs: a.MonotonicTime()}))
+	open.Approval = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
+	return a.storeProposal(open)
 }
 
-// usePermit is the rule of USE_PERMIT. The act is done by then, so a permit that has expired meanwhile is no error.
+// usePermit is the rule of USE_PERMIT. The act is done by then, so a permit that has lapsed meanwhile is no error.
 func (a *applier) usePermit(p *command.Permit) error {
-	granted, err := validPermits(a, a.MonotonicTime())
-	if err != nil {
+	open, err := findPermit(a, a.homeOfActor(), p, a.MonotonicTime())
+	if open == nil {
 		return err
 	}
+	rule.AddFact(a.Events[0], "approved_by", open.Approval.By.GetId())
+	return a.removeProposal(open)
+}
 
-	if i := indexOfPermit(granted, p); i >= 0 {
-		rule.AddFact(a.Events[0], "approved_by", granted[i].By.GetId())
-		granted = slices.Delete(granted, i, i+1)
+// findPermit returns the approved proposal of exactly this act, or nil if there is none that can be used at time ns.
+func findPermit(r db.Reader, home string, p *command.Permit, ns int64) (*command.OpenProposal, error) {
+	what := permitAct(p)
+	open, err := db.LoadOptional[command.OpenProposal](r, table.Proposals, table.Key(home, what.kind.Spec().Name, what.object))
+	if open.GetApproval() == nil {
+		return nil, err
 	}
-	return a.storePermits(granted)
-}
-
-func (a *applier) storePermits(granted []*command.GrantedPermit) error {
-	if len(granted) == 0 {
-		a.Del(table.Meta, table.MetaPermits)
-		return nil
+	if granted, err := command.PayloadOf(open.Held); err != nil || !proto.Equal(granted, p) {
+		return nil, err
 	}
-	return a.Store(table.Meta, table.MetaPermits, &command.Permits{Granted: granted})
-}
-
-// validPermits returns the permits that can be used at time ns. One from before a reset of the time is of unknown age.
-func validPermits(r db.Reader, ns int64) ([]*command.GrantedPermit, error) {
-	row, err := db.LoadOptional[command.Permits](r, table.Meta, table.MetaPermits)
-	return slices.DeleteFunc(row.GetGranted(), func(g *command.GrantedPermit) bool { return g.AtNs > ns || ns-g.AtNs >= int64(PermitLife) }), err
-}
-
-func indexOfPermit(granted []*command.GrantedPermit, p *command.Permit) int {
-	return slices.IndexFunc(granted, func(g *command.GrantedPermit) bool { return proto.Equal(g.Permit, p) })
+	if why, err := lapseOfProposal(r, open, ns); err != nil || why != "" {
+		return nil, err
+	}
+	return open, nil
 }
 
 // NeedsPermit reports whether an act takes two people. Going live needs a slot, so adding one is one person's until then.
@@ -82,8 +72,8 @@ func (v *View) NeedsPermit(p *command.Permit) (bool, error) {
 	return v.HasAnyGoneLive()
 }
 
-// HasPermit reports whether exactly this act is approved for its holder at the node's time nowNs.
-func (v *View) HasPermit(p *command.Permit, nowNs int64) (bool, error) {
-	granted, err := validPermits(v, max(nowNs, v.Time()))
-	return indexOfPermit(granted, p) >= 0, err
+// HasPermit reports whether exactly this act is approved for its holder, who is of the tenant home, at the node's time nowNs.
+func (v *View) HasPermit(home string, p *command.Permit, nowNs int64) (bool, error) {
+	open, err := findPermit(v, home, p, max(nowNs, v.Time()))
+	return open != nil, err
 }

@@ -17,7 +17,7 @@ func sharesFor(holder string, shares uint32) *command.Permit {
 func (w *world) hasPermit(p *command.Permit) (has bool) {
 	w.view(func(v *state.View) {
 		var err error
-		has, err = v.HasPermit(p, w.now)
+		has, err = v.HasPermit("ten_a", p, w.now)
 		require.NoError(w.t, err)
 	})
 	return has
@@ -51,8 +51,28 @@ func TestAPermitAllowsOneActOfOnePerson(t *testing.T) {
 
 	w.ok(w.sentBy("cli_1", first))
 	w.ok(w.sentBy("cli_2", first))
-	w.ok(w.tick(w.now + int64(state.PermitLife)))
-	assert.False(t, w.hasPermit(permit), "a day after the approval")
+	w.ok(w.tick(w.now + int64(state.ProposalTTL)))
+	assert.False(t, w.hasPermit(permit), "once the proposal has expired")
+}
+
+func TestAnUnusedPermitCanBeTakenBack(t *testing.T) {
+	for how, takeBack := range map[string]func(*world){
+		"a rejection": func(w *world) { w.ok(w.rejectProposal("cli_2", w.waitingProposals()[0].ID)) },
+		"revoking its approver": func(w *world) {
+			w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: "cli_2"}))
+		},
+	} {
+		w := twoAdministrators(t)
+		permit := sharesFor("cli_1", 3)
+		for _, who := range []string{"cli_1", "cli_2"} {
+			w.ok(by(who, w.command(command.Type_GRANT_PERMIT, "", permit)))
+		}
+		assert.True(t, w.waitingProposals()[0].IsApproved, "whether the list shows the approval")
+
+		takeBack(w)
+		assert.False(t, w.hasPermit(permit), "after %s", how)
+		assert.Empty(t, w.waitingProposals(), "the list after %s", how)
+	}
 }
 
 func TestWhatNeedsAPermit(t *testing.T) {

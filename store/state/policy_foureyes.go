@@ -202,7 +202,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 // actorAsIssuer returns the actor as the issuer of a credential with these roles, or nil if none is to be recorded. What two people
 // have approved needs no cooling-off, and neither does the second administrator, whom nobody could approve.
 func (a *applier) actorAsIssuer(roles ...string) *command.Issuer {
-	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approver != nil {
+	if !isPerson(a.Actor) || rule.IsLegacy(a, sinceFourEyes) || a.approved != nil {
 		return nil
 	}
 	isSecondAdmin := slices.Contains(roles, TenantAdmin) && a.mayAppointAlone()

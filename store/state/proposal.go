@@ -30,6 +30,7 @@ const ProposalTTL = 72 * time.Hour
 const (
 	lapsedExpired      = "expired"
 	lapsedProposerLeft = "proposer_left"
+	lapsedApproverLeft = "approver_left"
 	lapsedTimeReset    = "time_reset"
 )
 
@@ -50,6 +51,18 @@ func lapseOf(r db.Reader, kind ProposalKind, tenant string, p *command.Proposal,
 		return lapsedExpired, nil
 	}
 	return "", nil
+}
+
+// lapseOfProposal is lapseOf for a stored proposal. One that is approved, and not carried out yet, also lapses with its approver.
+func lapseOfProposal(r db.Reader, open *command.OpenProposal, ns int64) (string, error) {
+	why, err := lapseOf(r, kindOf(open), open.Home, proposalOf(open), ns)
+	if err != nil || why != "" || open.Approval == nil || rule.IsLegacy(r, sinceProposalTable) {
+		return why, err
+	}
+	if left, err := hasProposerLeft(r, open.Home, open.Approval); err != nil || !left {
+		return "", err
+	}
+	return lapsedApproverLeft, nil
 }
 
 // hasProposerLeft reports whether the proposer was revoked, was disabled or lost a role after proposing.
@@ -122,7 +135,7 @@ func (a *applier) dropLapsedProposals() error {
 
 func (a *applier) dropIfLapsed(open *command.OpenProposal) error {
 	kind := kindOf(open)
-	why, err := lapseOf(a, kind, open.Home, proposalOf(open), a.MonotonicTime())
+	why, err := lapseOfProposal(a, open, a.MonotonicTime())
 	if err != nil || why == "" {
 		return err
 	}

@@ -87,7 +87,7 @@ func (a *applier) requireApproval(kind ProposalKind, object string) error {
 	if err := a.requireFourEyesIn(kind, home, proposalOf(open)); err != nil {
 		return err
 	}
-	a.approver = a.Actor
+	a.approved = open
 	rule.AddFact(a.Events[0], "proposed_by", open.By.GetId())
 	a.Del(table.Proposals, keyOfProposal(open))
 	return nil

@@ -71,13 +71,13 @@ type ProposalSpec struct {
 	Propose []string // empty if Approve also proposes
 	Read    string   // whoever may call it sees the proposal
 	Approve string
-	Body    string // of the call to Approve; a kind without a command must give it
+	Body    string // of the call to Approve, if the route does not say all
 	Role    string // that the approver needs, if not every caller of Approve may approve
 
 	// IsHeld is set if the proposal holds the command of the act itself.
 	IsHeld bool
 
-	command     string        // that approves it, if there is one; the proposal supplies {args}
+	command     string        // that approves it, if that is done in a case, whose id is {args}
 	earlyTTL    time.Duration // before sinceProposalLife, when most kinds do not expire
 	ownApproval Refusal       // the answer if the proposer tries to approve
 
@@ -101,7 +101,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"changeRules", "undoRules"},
 			Read:        "getRules",
 			Approve:     "approveRules",
-			command:     "gatehouse rules approve {args}",
 			ownApproval: OwnChange,
 		}
 	case ProposedSettings:
@@ -112,7 +111,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"changeSettings", "undoSettings"},
 			Read:        "getSettings",
 			Approve:     "approveSettings",
-			command:     "gatehouse settings approve {args}",
 			ownApproval: OwnChange,
 		}
 	case ProposedRetention:
@@ -123,7 +121,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"setRetention", "undoRetention"},
 			Read:        "getRetention",
 			Approve:     "approveRetention",
-			command:     "gatehouse retention approve {args}",
 			ownApproval: SamePerson,
 		}
 	case ProposedTrust:
@@ -134,7 +131,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"changeTrust"},
 			Read:        "getTrust",
 			Approve:     "approveTrust",
-			command:     "gatehouse trust approve {args}",
 			ownApproval: OwnChange,
 		}
 	case ProposedListVersion:
@@ -144,7 +140,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "getLists",
 			Approve:     "activateList",
-			command:     "gatehouse lists activate {args}",
 			ownApproval: SecondPerson,
 		}
 	case ProposedListUndo:
@@ -154,7 +149,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "getLists",
 			Approve:     "undoList",
-			command:     "gatehouse lists undo {args}",
 			earlyTTL:    24 * time.Hour,
 			ownApproval: SecondPerson,
 		}
@@ -166,7 +160,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Read:        "listCases",
 			Approve:     "detachSession",
 			Body:        `{"step":"approve"}`,
-			command:     "gatehouse approvals approve {id}",
 			Role:        "compliance",
 			ownApproval: OwnChange,
 		}
@@ -178,7 +171,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Read:        "deleteUser",
 			Approve:     "deleteUser",
 			Body:        `{"step":"approve"}`,
-			command:     "gatehouse approvals approve {id}",
 			ownApproval: OwnChange,
 		}
 	case ProposedImport:
@@ -188,7 +180,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "listCustomerImports",
 			Approve:     "changeCustomerImport",
-			command:     "gatehouse customers import FILE --approve",
 			ownApproval: OwnChange,
 		}
 	case ProposedImportUndo:
@@ -198,7 +189,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "listCustomerImports",
 			Approve:     "changeCustomerImport",
-			command:     "gatehouse customers undo-import {args} --approve",
 			ownApproval: OwnChange,
 		}
 	case ProposedCanary:
@@ -208,7 +198,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "getModels",
 			Approve:     "canaryModels",
-			command:     "gatehouse models canary {args}",
 			ownApproval: OwnChange,
 			isOfCluster: true,
 		}
@@ -219,7 +208,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "getModels",
 			Approve:     "promoteModels",
-			command:     "gatehouse models promote",
 			ownApproval: OwnChange,
 			isOfCluster: true,
 		}
@@ -231,7 +219,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"enableBackup", "changeBackupSecret"},
 			Read:        "approveBackupChange",
 			Approve:     "approveBackupChange",
-			command:     "gatehouse backup approve {args}",
 			ownApproval: OwnChange,
 			isOfCluster: true,
 		}
@@ -243,7 +230,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"requestTenantAction"},
 			Read:        "listTenants",
 			Approve:     "approveTenantAction",
-			command:     "gatehouse tenant approve {args}", // without --yes, it names the tenant and asks for that
 			earlyTTL:    ProposalTTL,
 			ownApproval: OwnChange,
 			isOfCluster: true,
@@ -256,7 +242,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"requestTenantAction"},
 			Read:        "listTenants",
 			Approve:     "approveTenantAction",
-			command:     "gatehouse tenant approve {args}",
 			earlyTTL:    ProposalTTL,
 			ownApproval: OwnChange,
 			isOfCluster: true,
@@ -268,7 +253,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "resetTime",
 			Approve:     "resetTime",
-			command:     "gatehouse cluster reset-time",
 			ownApproval: OwnChange,
 			isOfCluster: true,
 		}
@@ -320,7 +304,6 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Read:        "dismissFinding",
 			Approve:     "dismissFinding",
 			Role:        "compliance",
-			command:     "gatehouse case dismiss-finding {args} --reason-file FILE",
 			ownApproval: OwnChange,
 		}
 	case ProposedVouching:
@@ -384,7 +367,6 @@ func heldKind(name, title string, operations ...string) ProposalSpec {
 		Read:        operations[0],
 		Approve:     operations[0],
 		IsHeld:      true,
-		command:     "gatehouse approvals approve {id}",
 		ownApproval: OwnChange,
 	}
 }

@@ -72,5 +72,6 @@ func backupProposalOf(open *command.OpenProposal) *command.BackupProposal {
 	change.Home = open.Home
 	change.By = open.By
 	change.AtNs = open.AtNs
+	change.ApprovedBy = open.Approval.GetBy()
 	return change
 }

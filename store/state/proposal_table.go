@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
-	"fmt"
-	"strconv"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -141,25 +138,9 @@ func proposalOf(open *command.OpenProposal) *command.Proposal {
 // proposalID returns the id by which people approve or reject a proposal. One that replaces it has another, so nobody
 // approves what they have not seen.
 func proposalID(open *command.OpenProposal) string {
-	parts := table.Key(open.Home, open.Kind, open.Object, argumentsOf(open), open.Held.GetId(), table.Uint64Key(uint64(open.AtNs)))
+	at := table.Uint64Key(uint64(open.AtNs))
+	parts := table.Key(open.Home, open.Kind, open.Object, open.Version, open.Request.GetId(), open.Held.GetId(), at)
 	return id.FromHash(id.Proposal, sha256.Sum256(parts))
-}
-
-// argumentsOf returns the arguments of the command that approves a proposal, or "" if they are just its object.
-func argumentsOf(open *command.OpenProposal) string {
-	switch {
-	case open.Periods != nil:
-		return PeriodFlags(open.Periods)
-	case open.Version != "":
-		return open.Object + " " + open.Version
-	case open.Request != nil:
-		return open.Object + " " + open.Request.Id
-	case open.Step.GetBudgetNs() != 0:
-		return fmt.Sprintf("--percent %d --p95 %s", open.Step.Percent, time.Duration(open.Step.BudgetNs))
-	case open.Step != nil:
-		return "--percent " + strconv.Itoa(int(open.Step.Percent))
-	}
-	return ""
 }
 
 // checkProposals checks that each proposal is stored under its own key, and that what it names still exists.

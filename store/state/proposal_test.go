@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -79,7 +80,7 @@ func TestProposalsLapse(t *testing.T) {
 			if refusal := w.do(by("cli_second", approve())).Refusal; (refusal != "") != c.lapses {
 				t.Errorf("%s, %s: the approval is refused with %q", kind, what, refusal)
 			}
-			assert.Empty(t, w.waitingProposals(), "%s, %s: the list after the approval", kind, what)
+			assert.Empty(t, w.unapprovedProposals(), "%s, %s: the list after the approval", kind, what)
 		}
 	}
 }
@@ -107,7 +108,7 @@ func TestFinalisingKeepsWhatIsProposed(t *testing.T) {
 		})
 
 		w.ok(by("cli_second", approve()))
-		assert.Empty(t, w.waitingProposals(), "%s: the list after the approval", kind)
+		assert.Empty(t, w.unapprovedProposals(), "%s: the list after the approval", kind)
 	}
 }
 
@@ -136,6 +137,10 @@ func (w *world) waitingProposals() (all []state.Pending) {
 		require.NoError(w.t, err)
 	})
 	return all
+}
+
+func (w *world) unapprovedProposals() []state.Pending {
+	return slices.DeleteFunc(w.waitingProposals(), func(p state.Pending) bool { return p.IsApproved })
 }
 
 func TestTimeResetExpiresByTheClocks(t *testing.T) {

@@ -22,21 +22,25 @@ type Pending struct {
 	Session  string           // that it is about, if any
 	Row      proto.Message    // what would change, for a closer description
 	Held     *command.Command // that takes effect when a second person sends it, if the kind is held
-	Secret   bool             // only the proposer may know who has proposed it
+	// IsApproved means that it only waits for its proposer to repeat the request. It can still be rejected.
+	IsApproved bool
+	Secret     bool // only the proposer may know who has proposed it
 
 	// SinceNs and ExpiresNs are the times to show. ExpiresNs is 0 if it does not expire.
 	SinceNs, ExpiresNs int64
 
-	args  string              // of the kind's command, if they are not just Object
 	votes []*command.Proposal // of a case; the approver must be independent of every voter
 }
 
 // IsInCase reports whether p is a vote or a judgement, which the second person can only give in its case.
 func (p Pending) IsInCase() bool { return p.Kind.Spec().findInCase != nil }
 
-// Command returns the command line that approves p, or "" if there is none. The approver fills in the words in capitals.
+// Command returns the command line that approves p. The approver fills in the words in capitals.
 func (p Pending) Command() string {
-	return strings.NewReplacer("{args}", cmp.Or(p.args, p.Object), "{id}", p.ID).Replace(p.Kind.Spec().command)
+	if !p.IsInCase() {
+		return "gatehouse approvals approve " + p.ID
+	}
+	return strings.ReplaceAll(p.Kind.Spec().command, "{args}", p.Object)
 }
 
 // Proposals returns what a tenant's people have proposed, and what can still be approved at the node's time nowNs. It leaves
@@ -72,14 +76,14 @@ func (v *View) Proposals(home string, nowNs int64) (waiting []Pending, _ error) 
 // pending describes a stored proposal, without its row.
 func (v *View) pending(open *command.OpenProposal) Pending {
 	p := Pending{
-		ID:       proposalID(open),
-		Kind:     kindOf(open),
-		Proposal: proposalOf(open),
-		Home:     open.Home,
-		Object:   open.Object,
-		Held:     open.Held,
-		SinceNs:  cmp.Or(open.Reset_.GetToNs(), open.AtNs), // a reset goes by the servers' clocks, because the cluster's time is wrong
-		args:     argumentsOf(open),
+		ID:         proposalID(open),
+		Kind:       kindOf(open),
+		Proposal:   proposalOf(open),
+		Home:       open.Home,
+		Object:     open.Object,
+		Held:       open.Held,
+		SinceNs:    cmp.Or(open.Reset_.GetToNs(), open.AtNs), // a reset goes by the servers' clocks, because the cluster's time is wrong
+		IsApproved: open.Approval != nil,
 	}
 	if p.Kind == ProposedDetachment || p.Kind == ProposedDismissal {
 		p.Session = open.Object
@@ -111,7 +115,7 @@ func (v *View) rowToChange(open *command.OpenProposal) (proto.Message, error) {
 		return v.Retention(open.Home)
 	case ProposedListVersion, ProposedListUndo:
 		return v.List(open.Home, open.Object)
-	case ProposedDismissal:
+	case ProposedDetachment, ProposedDismissal:
 		return db.LoadOptional[command.Session](v, table.Sessions, table.Key(open.Home, open.Object))
 	case ProposedImport, ProposedImportUndo:
 		return v.CustomerImport(open.Home, open.Object)
@@ -129,9 +133,10 @@ func (v *View) rowToChange(open *command.OpenProposal) (proto.Message, error) {
 // isMoot reports whether a proposal that has not lapsed needs no approval any more.
 func (v *View) isMoot(open *command.OpenProposal, row proto.Message, nowNs int64) (bool, error) {
 	switch row := row.(type) {
-	case *command.BackupProposal: // it waits until its proposer uses it
-		return row.ApprovedBy != nil, nil
-	case *command.Session: // an appeal, a detachment or an erasure may have come before the dismissal
+	case *command.Session: // an appeal, a detachment or an erasure may have come first
+		if kindOf(open) == ProposedDetachment {
+			return row == nil || row.State == Erased, nil
+		}
 		f, err := db.LoadOptional[command.Finding](v, table.Findings, table.Key(open.Home, row.GetSubject(), open.Object))
 		return !hasFirstDismissal(f), err
 	case *command.Models:
@@ -142,6 +147,9 @@ func (v *View) isMoot(open *command.OpenProposal, row proto.Message, nowNs int64
 	}
 	if kindOf(open) == ProposedTimeReset {
 		return v.isResetMoot(open, nowNs)
+	}
+	if open.Held.GetType() == command.Type_CHANGE_WEBHOOK {
+		return v.Get(table.Webhooks, table.Key(open.Home, open.Object)) == nil, nil
 	}
 	return false, nil
 }

@@ -75,7 +75,6 @@ var reportedAs = map[string]string{
 	"meta/second_backup":   "backup_kept",
 	"meta/retired_backups": "backup_kept",
 	"meta/backup_proposal": "",
-	"meta/permits":         "",
 	"meta/api_authority":   "keys_kept",
 	"meta/seal_policy":     "cluster_kept",
 	"meta/standbys":        "backup_kept",

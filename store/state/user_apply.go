@@ -68,7 +68,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		return err
 	case old.DeletedNs != 0:
 		return rule.Refuse(NoUser)
-	case old.Revision != p.Before && a.approver != nil:
+	case old.Revision != p.Before && a.approved != nil:
 		if u = a.rebaseUser(old, u); u == nil {
 			return rule.Refuse(UserChanged)
 		}

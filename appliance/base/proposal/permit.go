@@ -23,7 +23,7 @@ func (b Backend) WithPermit(ctx context.Context, c access.Caller, p *command.Per
 
 	p.Holder = c.Client
 	isNeeded, err1 := state.Read(b.State, func(v *state.View) (bool, error) { return v.NeedsPermit(p) })
-	isGranted, err2 := state.Read(b.State, func(v *state.View) (bool, error) { return v.HasPermit(p, b.Now().UnixNano()) })
+	isGranted, err2 := state.Read(b.State, func(v *state.View) (bool, error) { return v.HasPermit(c.Tenant, p, b.Now().UnixNano()) })
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}

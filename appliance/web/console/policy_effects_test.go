@@ -48,7 +48,8 @@ func TestSettingsEffects(t *testing.T) {
 	if strings.Contains(p.get(t, at).hasText(t, "adds it again").page, "nothing is sent") {
 		t.Error("the form promises what the settings will undo")
 	}
-	p.post(t, at+"/delete", confirmedForm()).want(t, 303)
+	p.post(t, at+"/delete", confirmedForm()).want(t, 202)
+	approveAll(t, n.Home.Colleague(t))
 	addApproved("url", address+"/later")
 	p.get(t, pageOf("/later")).want(t, 200).hasText(t, "The settings control the list")
 	submit(fixed + "minimum_age: 21\n")

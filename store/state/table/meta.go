@@ -37,7 +37,6 @@ var (
 	MetaAuthority    = []byte(AuthorityRow)
 	MetaAPIAuthority = []byte(APIAuthorityRow)
 	MetaSealPolicy   = []byte("seal_policy")
-	MetaPermits      = []byte("permits")
 	MetaHSMLogins    = []byte("hsm_logins")
 	MetaRotate       = []byte("rotate_keys") // keys older than this time must be replaced
 	MetaRenewal      = []byte("renewal")     // the shard rotation in progress

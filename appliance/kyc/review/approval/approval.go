@@ -48,6 +48,26 @@ func (r Request) ToConfirm() []string {
 	switch r.Kind {
 	case state.ProposedRules, state.ProposedSettings:
 		facts = append(facts, fmt.Sprintf("the new version: gatehouse %s show --version %d", r.Kind.Spec().Name, r.Proposal.Number))
+	case state.ProposedRetention:
+		row := r.Row.(*command.Retention)
+		facts = append(facts, "new periods: "+state.PeriodFlags(row.Next))
+		if row.Periods != nil {
+			facts = append(facts, "periods in force: "+state.PeriodFlags(row.Periods))
+		}
+	case state.ProposedTrust:
+		facts = append(facts, "the changed certificates: gatehouse trust show")
+	case state.ProposedCanary:
+		facts = append(facts, "pack: "+r.Object, fmt.Sprintf("share of the sessions: %d %%", r.Row.(*command.Models).Proposal.Percent))
+	case state.ProposedModelPromotion:
+		facts = append(facts, "pack: "+r.Object)
+	case state.ProposedBackup:
+		if change := r.Row.(*command.BackupProposal); change.Target != "" {
+			facts = append(facts, "the data of all tenants goes to: "+change.Target, "its keys go to: "+change.Keys)
+		} else {
+			facts = append(facts, "effect: the proposer's new recovery secret opens the data of all tenants")
+		}
+	case state.ProposedListUndo:
+		facts = append(facts, "the version to undo: gatehouse lists show "+r.Object)
 	case state.ProposedListVersion:
 		facts = append(facts, "the changed entries: gatehouse lists show "+r.Object)
 	case state.ProposedTenantDeletion, state.ProposedTenantExport:
@@ -69,7 +89,7 @@ func (r Request) AfterApproval() string {
 	case state.ProposedBackup, state.ProposedImport:
 		return "its proposer must now repeat their command"
 	case state.ProposedSlot, state.ProposedTenantKey:
-		return "its proposer must now repeat their command, within a day"
+		return "its proposer must now repeat their command"
 	case state.ProposedTenantExport:
 		return "the export can now be downloaded with 'gatehouse tenant export'"
 	case state.ProposedRetention:
@@ -203,6 +223,8 @@ func (c *collector) add(waiting []state.Pending, reasons []string) error {
 func whyNot(r Request, refusal state.Refusal) string {
 	const notSecond = "you cannot be the second person"
 	switch {
+	case r.IsApproved:
+		return "it is approved, and waits for its proposer to repeat the command; until then it can be rejected"
 	case r.Own:
 		return "it is yours, so another person must approve it"
 	case !r.MayDecide:

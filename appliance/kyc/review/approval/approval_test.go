@@ -96,9 +96,6 @@ func TestWaysToApproveAreComplete(t *testing.T) {
 		spec := kind.Spec()
 		line := state.Pending{Kind: kind}.Command()
 		assert.NotContains(t, line, "--yes", "the command of %s must leave the confirmation to the approver", spec.Name)
-		if line == "" && spec.Approve != "" {
-			assert.NotEmpty(t, spec.Body, "the body of %s, which has no command", spec.Name)
-		}
 	}
 
 	tenant := &command.Tenant{Name: "North Bank", Requests: []*command.TenantRequest{{Recipients: []string{"age1x"}}}}

@@ -63,7 +63,7 @@ func (s *Service) find(ctx context.Context, c access.Caller, id string) (Request
 
 	i := slices.IndexFunc(all, func(r Request) bool { return r.ID == id })
 	if i < 0 {
-		return Request{}, problem.New(problem.NotFound, "no such proposal awaits you: it may have been approved, rejected or replaced, or have lapsed").
+		return Request{}, problem.New(problem.NotFound, "no such proposal awaits you: it is settled, replaced or lapsed, or it is for another role").
 			WithAdvice("'gatehouse approvals list' shows what waits")
 	}
 	if !all[i].MayDecide && !all[i].Own {

@@ -64,7 +64,7 @@ or to the one given with --server. Only shares can be for all nodes, with --clus
               erasure, unless --hsm-key names a key of your own
 
 Once a tenant has gone live, the first run only proposes the slot. When another platform
-administrator has run 'gatehouse approvals approve', repeat the command within a day.
+administrator has run 'gatehouse approvals approve', repeat the command.
 
 Example:
   gatehouse seal add shamir --cluster --threshold 2 --shares 3`,

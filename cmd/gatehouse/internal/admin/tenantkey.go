@@ -35,7 +35,7 @@ Example:
 		Manual: `
 Makes the cluster's own keys sufficient for the tenant's data again. It needs the
 tenant's key in the HSM, so it cannot unlock a tenant whose key was withdrawn. The key
-stays in the HSM. The first run only proposes this: repeat it within a day of another
+stays in the HSM. The first run only proposes this: repeat it after another
 platform administrator's approval.
 
 Example:

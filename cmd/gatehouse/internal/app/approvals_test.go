@@ -21,7 +21,7 @@ func TestProposalsNameCommandsThatExist(t *testing.T) {
 	}
 
 	for _, kind := range state.ProposalKinds() {
-		for _, line := range strings.Split(state.Pending{Kind: kind}.Command(), "gatehouse ")[1:] {
+		for _, line := range strings.Split(state.Pending{Kind: kind, ID: "prp_1"}.Command(), "gatehouse ")[1:] {
 			words := strings.Fields(line)
 			command, exists := byName[words[0]+" "+words[1]]
 			require.True(t, exists, "whether %q is a command", line)

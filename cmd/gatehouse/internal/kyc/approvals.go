@@ -90,7 +90,6 @@ func describePendingApproval(one *api.PendingApproval) string {
 	w.OptionalTime("expires", one.ExpiresAt)
 	w.Each("confirm", cli.ValueOr(one.Confirm, nil))
 	w.Field("approve with", cli.ValueOr(one.Command, "the console, or "+one.Route))
-	w.Optional("request body", one.Body)
 	w.Optional("note", one.WhyNot)
 	return w.String()
 }
