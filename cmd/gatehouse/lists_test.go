@@ -62,7 +62,7 @@ func TestListsOfANode(t *testing.T) {
 	assert.Contains(t, o.stdout, "0 alerts")
 	o = s.runAs(t, "officer", "lists", "undo", "watch-list")
 	assert.Equal(t, 3, o.code, "exit code: %+v", o)
-	assert.Contains(t, o.stderr, "another person")
+	assert.Contains(t, o.stderr, "gatehouse approvals approve prp_")
 	o = s.runAs(t, "officer", "lists", "status")
 	assert.Zero(t, o.code, "exit code: %+v", o)
 	assert.Contains(t, o.stdout, "confirms it with: gatehouse lists undo watch-list lst_")
