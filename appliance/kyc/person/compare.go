@@ -58,7 +58,7 @@ type Changes []Change
 
 // Compare returns what accepting a proposal would change. Every way onto a record asks it.
 func Compare(r Record, p *Proposal) Changes {
-	all := slices.Concat(compareIdentity(r, p), compareFace(r, p), compareRival(r, p), compareHolders(p), compareWallet(r, p))
+	all := slices.Concat(compareIdentity(r, p), compareFace(r, p), compareRival(r, p), compareHolders(r, p), compareWallet(r, p))
 	for i, c := range all {
 		all[i].Keeps = p.ByWallet && (c.Kind.replacesFace() || c.Kind.takesDocument())
 	}
@@ -84,11 +84,6 @@ func compareWallet(r Record, p *Proposal) (all Changes) {
 	isKnown := slices.ContainsFunc(r, func(e *Entry) bool { return slices.ContainsFunc(p.Documents, e.Holds) })
 	if len(r) > 0 && !isKnown {
 		all = append(all, Change{Kind: UnknownWallet, Against: r[len(r)-1].Session})
-	}
-	for _, h := range p.Holders {
-		if !h.ByNumber && h.Similarity == NotCompared { // no search for a face would find this duplicate
-			all = append(all, Change{Kind: SharedWallet, Against: h.Session})
-		}
 	}
 	return all
 }
@@ -165,7 +160,9 @@ func compareFace(r Record, p *Proposal) Changes {
 		return nil
 	case len(faces) == 0 && last != nil:
 		return Changes{{Kind: RetiredFace, Against: last.Session}}
-	case p.Face != Selfie || p.IsUnbound || len(r) == 0:
+	case p.Face == NoFace || p.IsUnbound || len(r) == 0:
+		return nil
+	case p.Face == Portrait && r.HadFace():
 		return nil
 	}
 
@@ -197,29 +194,53 @@ func compareFirstFace(r Record, p *Proposal) Changes {
 	}
 
 	// One person can change a name, but must not thereby give a customer without a face to a stranger.
-	isStranger := func(anchor *Entry) bool {
-		return !shareWord(p.Read, anchor.Spellings) || (len(anchor.First) > 0 && !shareWord(p.Read, anchor.First))
+	known := [][]Identity{current.Spellings}
+	for _, anchor := range r.anchors() {
+		known = append(known, anchor.Spellings, anchor.First)
 	}
-	if len(p.Read) == 0 || Differ(p.Read, current.Spellings) != SameIdentity || slices.ContainsFunc(r.anchors(), isStranger) {
+	differs := func(forms []Identity) bool { return Differ(p.Read, forms) != SameIdentity }
+	hasBirth := func(forms []Identity) bool { return haveSameBirth(p.Read, forms) }
+	switch {
+	case len(p.Read) == 0 || slices.ContainsFunc(known, differs):
 		return Changes{{Kind: UnprovenFace, Against: current.Session}}
+	case !slices.ContainsFunc(known, hasBirth):
+		return Changes{{Kind: FirstBirth, Against: current.Session}}
 	}
 	return Changes{{Kind: FirstFace}}
 }
 
-func compareHolders(p *Proposal) (all Changes) {
+func compareHolders(r Record, p *Proposal) (all Changes) {
 	for _, h := range p.Holders {
-		switch {
-		case !h.ByNumber && h.Similarity != Same && h.Similarity != NotCompared:
-			all = append(all, Change{Kind: OtherHolder, Against: h.Session})
-		case !h.IsImported:
-		case h.ByNumber && h.Similarity != Same && p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
-		case h.Similarity == Different:
-			all = append(all, Change{Kind: ImportedHolder, Against: h.Session})
-		default:
-			all = append(all, Change{Kind: ImportedDocument, Against: h.Session})
+		if kind := compareHolder(r, p, h); kind != "" {
+			all = append(all, Change{Kind: kind, Against: h.Session})
 		}
 	}
 	return all
+}
+
+// compareHolder returns what a proposal would take from another customer, or "".
+func compareHolder(r Record, p *Proposal, h Holder) Kind {
+	difference := p.differ(h.Spellings)
+	switch {
+	case !h.ByNumber && h.Similarity != Same && h.Similarity != NotCompared:
+		return OtherHolder
+	case h.ByNumber && h.Similarity != Same && difference == OtherIdentity: // countries issue the same numbers
+		return ""
+	case h.Similarity == Different:
+		return ImportedHolder
+	case p.IsUnbound && !h.ByNumber && h.Similarity == NotCompared: // no search for a face would find this duplicate
+		return SharedWallet
+	}
+
+	hasFaceToMatch := h.IsImported || h.Face == Selfie
+	isTheirs := difference == SameIdentity && (h.Similarity == Same || !hasFaceToMatch)
+	switch {
+	case !isTheirs || len(compareIdentity(r, p)) > 0:
+		return HeldDocument
+	case h.IsImported:
+		return ImportedDocument
+	}
+	return ""
 }
 
 // Approvers returns who may accept all of the changes.

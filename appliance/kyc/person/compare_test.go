@@ -72,6 +72,7 @@ func TestWhoAcceptsAChange(t *testing.T) {
 		"a face after a revocation":      {person.Record{anna(revoked)}, again(), person.NotCompared, person.TwoPeople},
 		"the face that two have retired": {person.Record{anna(replaced), withdrawn}, again(), person.NotCompared, person.TwoPeople},
 		"a first face with another name": {person.Record{anna(file)}, married, person.NotCompared, person.TwoPeople},
+		"a first face for a name alone":  {person.Record{entry("file", "Anna Berg", "", file)}, again(), person.NotCompared, person.OnePerson},
 		"a first face after a renaming":  {person.Record{renamedFile}, entry("new", "Bea Holm", born), person.NotCompared, person.TwoPeople},
 	} {
 		changes := person.Compare(c.record, propose(c.record, c.proposal, c.similarity))
@@ -88,7 +89,7 @@ func TestWhoAwardsADocument(t *testing.T) {
 		"the same face":                 {person.Holder{Entry: holder, Similarity: person.Same}, person.Rules},
 		"another face":                  {person.Holder{Entry: holder, Similarity: person.Different}, person.TwoPeople},
 		"a file with the same face":     {person.Holder{Entry: holder, IsImported: true, Similarity: person.Same}, person.OnePerson},
-		"a file without a face":         {person.Holder{Entry: holder, IsImported: true, ByNumber: true}, person.OnePerson},
+		"a file without a face":         {person.Holder{Entry: holder, IsImported: true, ByNumber: true}, person.TwoPeople},
 		"a file with another face":      {person.Holder{Entry: holder, IsImported: true, ByNumber: true, Similarity: person.Different}, person.TwoPeople},
 		"a stranger's identical number": {person.Holder{Entry: stranger, IsImported: true, ByNumber: true}, person.Rules},
 	} {

@@ -57,10 +57,11 @@ func (i Identity) differ(o Identity) Difference {
 	return OtherIdentity
 }
 
-// shareWord reports whether two identities have the same name in any of their forms, or a word of it.
-func shareWord(one, other []Identity) bool {
+// haveSameBirth reports whether two identities have the same date of birth in any of their forms. An unknown date is no match, and
+// a year matches only a year.
+func haveSameBirth(one, other []Identity) bool {
 	return slices.ContainsFunc(one, func(a Identity) bool {
-		return slices.ContainsFunc(other, func(b Identity) bool { return IsSameName(a.Name, b.Name) || a.Name.sharesWord(b.Name) })
+		return slices.ContainsFunc(other, func(b Identity) bool { return a.Birth != "" && a.Birth == b.Birth })
 	})
 }
 

@@ -17,8 +17,9 @@ type Kind string
 const (
 	FirstFace        Kind = "first face"        // the first that the record ever has, with a document of its identity
 	NameOrBirth      Kind = "name or birth"     // one of the two differs
+	FirstBirth       Kind = "first birth"       // a first face, for a record that has only the name
 	RevokedIdentity  Kind = "revoked identity"  // the same name, but the approval that brought it was revoked
-	ImportedDocument Kind = "imported document" // another customer's file has its number
+	ImportedDocument Kind = "imported document" // another customer's file has its number, with this face and identity
 	UnknownWallet    Kind = "unknown wallet"    // a wallet that no face binds, and that the customer's record does not have
 	SharedWallet     Kind = "shared wallet"     // likewise, and another customer's record has it
 	WholeIdentity    Kind = "whole identity"    // both differ, from the customer's or from the anchor's
@@ -30,6 +31,8 @@ const (
 	RetiredFace      Kind = "retired face"      // every face that the record had is retired
 	OtherHolder      Kind = "other holder"      // the document is on file with another face
 	ImportedHolder   Kind = "imported holder"   // another customer's file has its number, and another face
+	HeldDocument     Kind = "held document"     // another customer has it, and may be another person
+	Appeal           Kind = "appeal"            // the session was rejected
 )
 
 // Approvers is the table of who may accept a change. It gives minimums: findings and a tenant's settings can ask for more.
@@ -37,7 +40,7 @@ func (k Kind) Approvers() Approvers {
 	switch k {
 	case FirstFace:
 		return Rules
-	case NameOrBirth, RevokedIdentity, ImportedDocument, UnknownWallet, SharedWallet:
+	case NameOrBirth, FirstBirth, RevokedIdentity, ImportedDocument, UnknownWallet:
 		return OnePerson
 	}
 	return TwoPeople

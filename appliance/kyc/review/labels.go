@@ -176,6 +176,8 @@ func ShortReason(code string) string {
 		return "Document of another customer"
 	case standing.ReasonContested:
 		return "Two applicants for one reference"
+	case standing.ReasonContact:
+		return "Earlier contact"
 	case standing.ReasonOpenAttack:
 		return "Attack in another session"
 	case standing.ReasonSelfieOnFile:

@@ -180,10 +180,14 @@ func (s *Service) checkSetAside(_ context.Context, r *Assessment) error {
 		return nil
 	}
 	slices.Sort(doubts)
+	change := person.NameOrBirth
+	if worst == person.OtherIdentity {
+		change = person.WholeIdentity
+	}
 	r.conflict(Objection{
 		Reason: ReasonSetAside,
 		Text:   "the customer first sent another document: " + strings.Join(slices.Compact(doubts), "; "),
-		Second: worst == person.OtherIdentity,
+		change: change,
 		keys:   []string{fmt.Sprintf("aside/%s/%d", a.Session.Id, a.Session.Attempt)},
 	})
 	return nil

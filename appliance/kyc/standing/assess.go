@@ -7,29 +7,30 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// Objection is something that stands against the approval of a session: a finding that it shares, or a conflict with what is
-// on file.
+// Objection is something that stands against the approval of a session: a finding that it shares, a contact that is not
+// harmless, or a change to what is on file.
 type Objection struct {
 	Reason  string // a reason code
 	Text    string // for staff
 	Session string // the one to compare with; may be empty
-	// Finding is nil for a conflict.
+	// Finding is nil for the other two.
 	Finding *Finding
 	Ways    []Way
 	// Victim means that the finding is about somebody who has used this person's reference, document or picture.
 	Victim bool
-	// Second means that an approval takes two people, and Compliance that they must be from compliance.
-	Second, Compliance bool
 	// OfPhotograph means that the face differs from an imported one, which may itself be wrong.
 	OfPhotograph bool
 
-	keys []string // for Past.weighed
+	change   person.Kind // that an approval would accept, if any
+	contacts []contact   // that it stands for
+	keys     []string    // for Past.weighed
 }
 
 // Assessment says whether a session may be approved: by the rules if it has no objections, and otherwise by people.
@@ -70,7 +71,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	}
 	steps := []func(context.Context, *Assessment) error{
 		s.findChanges, s.checkClearance, s.checkFindings, s.checkNamesakes, s.checkChanges, s.checkReplay, s.checkSetAside,
-		s.checkOpenAttacks,
+		s.checkContacts,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
@@ -179,7 +180,7 @@ func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
 	isContradicted := func(m state.EarlierMatch) bool { return m.OfOther && c.OpenIn == "" && !r.isDelisted(m.List, m.Entry) }
 	waits := len(c.Unconfirmed) > 0 || slices.ContainsFunc(c.Earlier, isContradicted)
 	if waits && r.Basis != nil || r.Basis == nil && !c.IsClear() {
-		r.Objections = append(r.Objections, Objection{Reason: screening.HitReason, Text: ownAlertText, Compliance: r.Basis != nil})
+		r.Objections = append(r.Objections, Objection{Reason: screening.HitReason, Text: ownAlertText})
 	}
 	return nil
 }
@@ -216,7 +217,7 @@ func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
 
 // objectTo returns the objection that a finding gives. It has no keys if the finding does not hold the session.
 func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn bool) (o Objection, err error) {
-	o = Objection{Reason: state.ReasonSharedFinding, Finding: f, Session: f.session.GetId(), Second: f.Confirmed, Compliance: f.compliance}
+	o = Objection{Reason: state.ReasonSharedFinding, Finding: f, Session: f.session.GetId()}
 	hasDocument := shareAny(f.documents, slices.Concat(r.applicant.Documents, records.SuspectNumbers(r.applicant.numbers)))
 	sameFace, err := s.sharedFace(ctx, r, f, isOwn || hasDocument)
 	if err != nil {
@@ -252,7 +253,7 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	}
 	switch o.Text = describe(f, o.Ways); {
 	case f.Kind == Alert && isOwn: // the state knows what its judgements demand
-		o.Reason, o.Text, o.Second = screening.HitReason, ownAlertText, false
+		o.Reason, o.Text = screening.HitReason, ownAlertText
 	case f.Kind == Alert && sameFace != "":
 		o.Reason, o.Session = state.ReasonSameFace, sameFace
 	}
@@ -311,9 +312,8 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 	return isOwn && f.OfStranger || hasDocument && f.session.Marks.GetOtherHolder(), nil
 }
 
-// describe says in a clause what a session shares with a finding.
-func describe(f *Finding, ways []Way) string {
-	var shared string
+// joinWays lists what two sessions share, as in "reference, face and document".
+func joinWays(ways []Way) (shared string) {
 	for i, way := range ways {
 		switch {
 		case i == 0:
@@ -324,6 +324,12 @@ func describe(f *Finding, ways []Way) string {
 		}
 		shared += string(way)
 	}
+	return shared
+}
+
+// describe says in a clause what a session shares with a finding.
+func describe(f *Finding, ways []Way) string {
+	shared := joinWays(ways)
 	switch {
 	case f.Kind == Blocklist && slices.Contains(ways, ByName):
 		return "somebody with this " + shared + " is on the blocklist"
@@ -353,7 +359,8 @@ func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.S
 		return slices.ContainsFunc(slices.Concat(r.own, r.others), func(p *Standing) bool {
 			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, p.knowsLookAlike)
 			isReplay := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == c.ID && f.isReplay() })
-			isNoAttempt := isReplay || p.Original != nil || slices.Contains(p.slips, c.ID)
+			isSlip := slices.Contains(p.dismissed, c.ID) && p.session(c.ID).State == state.Rejected
+			isNoAttempt := isReplay || p.Original != nil || isSlip
 			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isNoAttempt)
 		})
 	}

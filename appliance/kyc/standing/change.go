@@ -29,7 +29,7 @@ const (
 
 // objectionTo returns the objection that a change to a record gives.
 func objectionTo(c person.Change) Objection {
-	o := Objection{Session: c.Against, Second: c.Kind.Approvers() == person.TwoPeople}
+	o := Objection{Session: c.Against, change: c.Kind}
 	switch c.Kind {
 	case person.NameOrBirth:
 		o.Reason, o.Text = ReasonOtherIdentity, "this reference is on file with another name or date of birth"
@@ -43,6 +43,10 @@ func objectionTo(c person.Change) Objection {
 		o.Reason, o.Text = ReasonContested, "the applications under this reference show different people, so decide which of them is the customer"
 	case person.UnprovenFace:
 		o.Reason, o.Text = ReasonNotCompared, "the customer has no face on file, and the document does not prove their identity"
+	case person.FirstBirth:
+		o.Reason, o.Text = ReasonNotCompared, "the customer has neither a face nor a full date of birth on file, so this may be a namesake"
+	case person.HeldDocument:
+		o.Reason, o.Text = ReasonImportedDocument, "another customer is on file with this document"
 	case person.ExpiredFace:
 		o.Reason, o.Text = ReasonNotCompared, "the customer's face is not kept any more, so nothing shows that this is the same person"
 	case person.RetiredFace:

@@ -40,7 +40,7 @@ func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradi
 }
 
 func (c Contradiction) rank() int {
-	return slices.Index([]bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.Second, true}, true)
+	return slices.Index([]bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.takesTwo(), true}, true)
 }
 
 // contradictionsOf calls add with the conflicts of a person's approvals, and with whoever shares that person's findings.
@@ -105,7 +105,8 @@ func (s *Service) importedHolders(ctx context.Context, tenant string, p *Standin
 			return nil, err
 		}
 		isUnaccepted := func(c person.Change) bool {
-			return (c.Kind == person.ImportedHolder || c.Kind == person.ImportedDocument) && c.Kind.Approvers() > e.AcceptedBy
+			isImported := person.Changes{c}.Has(person.ImportedHolder, person.ImportedDocument, person.HeldDocument)
+			return isImported && c.Kind.Approvers() > e.AcceptedBy
 		}
 		if i := slices.IndexFunc(changes, isUnaccepted); i >= 0 {
 			all = append(all, Contradiction{p.session(e.Session), objectionTo(changes[i])})

@@ -32,6 +32,9 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 	hasOnlyAlerts := len(cmd.Reasons) > 0 && !slices.ContainsFunc(cmd.Reasons, func(code string) bool { return !state.IsHitReason(code) })
 	for _, o := range r.Objections {
 		isOwn := o.Finding != nil && o.Finding.Source == a.Session.Id
+		if !isApproved && o.isOnlyContact() && !hasOnlyAlerts { // the case shows it
+			continue
+		}
 		mayBeSeen := !isApproved && (!hasOnlyAlerts || o.Reason == screening.HitReason)
 		if cmd.Outcome == state.Rejected || isOwn || (mayBeSeen && r.isSeenByRules(o, cmd)) {
 			continue
@@ -90,7 +93,7 @@ func (s *Service) hold(tenant string, o Objection, d *records.Decision, cmd *com
 	if err != nil {
 		return err
 	}
-	if !o.Compliance && !state.IsHitReason(o.Reason) && cmd.Triage.GetDesk() != state.QueueCompliance {
+	if !o.takesCompliance() && !state.IsHitReason(o.Reason) && cmd.Triage.GetDesk() != state.QueueCompliance {
 		t.Desk = state.QueueReview
 	}
 	if was := cmd.Triage; was != nil {

@@ -134,7 +134,7 @@ func (s *Service) releaseSession(ctx context.Context, x *command.Session) error 
 
 	holds := func(o Objection) bool {
 		if o.Finding == nil {
-			return o.Second
+			return o.takesTwo()
 		}
 		return o.Finding.Confirmed && !o.Victim
 	}

@@ -64,7 +64,12 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 			return err
 		}
 		if d != person.SameIdentity {
-			r.conflict(Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"})
+			o := Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"}
+			if i := slices.IndexFunc(r.Objections, func(was Objection) bool { return was.isOnlyContact() && was.Session == other.Id }); i >= 0 {
+				o.contacts = r.Objections[i].contacts
+				r.Objections = slices.Delete(r.Objections, i, i+1)
+			}
+			r.conflict(o)
 		}
 	}
 	return nil

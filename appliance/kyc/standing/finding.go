@@ -115,8 +115,8 @@ func (p *Standing) addFraud(v *state.View) error {
 		if err != nil {
 			return err
 		}
-		if row.GetDismissed() && x.State == state.Rejected {
-			p.slips = append(p.slips, x.Id)
+		if row.GetDismissed() {
+			p.dismissed = append(p.dismissed, x.Id)
 		}
 		if row == nil || row.Dismissed { // an error leaves no trace in the risk
 			continue

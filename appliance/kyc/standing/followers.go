@@ -75,8 +75,10 @@ func (v *Verdict) disagreement(own string) person.Changes {
 func (v *Verdict) addRivals(rivals []Objection) {
 	for _, o := range rivals {
 		v.Objections = slices.DeleteFunc(v.Objections, func(was Objection) bool { return was.Reason == ReasonContested && was.Session == o.Session })
-		o.Second = len(v.proposed) > 0
-		v.Second = v.Second || o.Second
+		if len(v.proposed) > 0 {
+			o.change = person.ContestedFace
+		}
+		v.Second = v.Second || o.takesTwo()
 		v.Objections = append(v.Objections, o)
 	}
 }

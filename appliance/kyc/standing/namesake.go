@@ -61,14 +61,12 @@ func (r *Assessment) objectToNamesake(f *Finding, session string) {
 	}
 	ways := []Way{ByName}
 	r.Objections = append(r.Objections, Objection{
-		Reason:     state.ReasonSharedFinding,
-		Text:       describe(f, ways),
-		Session:    session,
-		Finding:    f,
-		Ways:       ways,
-		Second:     true,
-		Compliance: f.compliance,
-		keys:       []string{f.keyOf(ByName)},
+		Reason:  state.ReasonSharedFinding,
+		Text:    describe(f, ways),
+		Session: session,
+		Finding: f,
+		Ways:    ways,
+		keys:    []string{f.keyOf(ByName)},
 	})
 }
 

@@ -121,7 +121,7 @@ func TestImportedNumberUnderAnotherReference(t *testing.T) {
 
 	second := b.Onboard("K-4", ingrid)
 	assert.Equal(t, []string{standing.ReasonImportedDocument}, second.Reasons, "reasons if the file has no face")
-	b.Approve(b.Reviewer, second, "confirmed")
+	approveByTwo(t, b, second, "confirmed")
 	assert.Equal(t, state.Approved, b.Onboard("K-4", ingrid).State, "state of the next verification")
 }
 
@@ -143,7 +143,10 @@ func TestAnotherCustomersSelfieFileMarksNoBystander(t *testing.T) {
 
 	assert.Equal(t, state.Rejected, b.Verify("K-2", ingrid.Passport(), file).State, "state of the teller's slip")
 	assert.True(t, passes(b, "K-1", emeka), "the bystander passes")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "the bystander's next verification")
+	next := b.Onboard("K-1", emeka)
+	assert.Equal(t, []string{standing.ReasonContact}, next.Reasons, "reasons of the bystander's next verification")
+	b.Approve(b.Reviewer, next, "confirmed")
+	assert.Equal(t, "low", record(t, b, next).Risk, "the bystander's risk")
 }
 
 func TestSeparationEndsWhatRestedOnTheLink(t *testing.T) {

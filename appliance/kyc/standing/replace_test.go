@@ -57,7 +57,9 @@ func TestRejectedRetakeDoesNotRenameTheCustomer(t *testing.T) {
 	assert.Equal(t, was.Identity, record(t, b, s).Identity, "identity while the case is open")
 	b.Reject(b.Officer, s, state.ReasonNotValid)
 	assert.Equal(t, was.Identity, record(t, b, s).Identity, "identity after the rejection")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the customer's verification")
+	next := b.Onboard("K-1", emeka)
+	assert.Equal(t, []string{standing.ReasonContact}, next.Reasons, "reasons of the customer's verification")
+	b.Approve(b.Reviewer, next, "confirmed")
 	approveByTwo(t, b, b.Onboard("K-1", ingrid.WithFaceOf(emeka)), "confirmed")
 }
 

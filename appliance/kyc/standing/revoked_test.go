@@ -43,5 +43,7 @@ func TestRevokingDoesNotLetOnePersonJoinAnotherIdentity(t *testing.T) {
 func TestRejectedApplicantIsNoRevokedCustomer(t *testing.T) {
 	b := banktest.New(t)
 	b.Reject(b.Reviewer, b.OpenCase("K-1", emeka), "not_established")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the second attempt")
+	second := b.Onboard("K-1", emeka)
+	b.Approve(b.Reviewer, second, "confirmed")
+	assert.Equal(t, state.Approved, b.State(second), "state of the second attempt after one vote")
 }

@@ -45,9 +45,10 @@ type Standing struct {
 	Original *command.Session
 
 	weighed              map[string]bool // the keys in Past.weighed
-	slips                []string        // rejected sessions whose finding was dismissed
-	hasEnded             bool            // the bank has ended the relationship
-	onlyStrangersAlerted bool            // so no judgement under the reference is about the customer
+	dismissed            []string        // the sessions whose finding staff have dismissed
+	hasReference         bool
+	hasEnded             bool // the bank has ended the relationship
+	onlyStrangersAlerted bool // so no judgement under the reference is about the customer
 }
 
 // Of returns the standing of the person to whom a subject belongs. It reads only that person's rows.
@@ -74,6 +75,7 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	}
 	p.findOnFile()
 	p.Status = p.status(first)
+	p.hasReference = len(u.Reference) > 0 || len(first.Reference) > 0
 	p.hasEnded = first.Relationship == state.RelationshipEnded
 	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil

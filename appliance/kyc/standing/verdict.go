@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -68,6 +69,7 @@ func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []
 			return nil, err
 		}
 		a.SameAs, a.with = sameAs, out.proposed
+		a.decidedWith = sessions
 		if x.Kind == state.KindDocument {
 			if a, err = s.withPortrait(ctx, a); err != nil {
 				return nil, err
@@ -108,22 +110,24 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 	if x.Past.GetRejected() {
 		r.Objections = append(r.Objections, Objection{
 			Reason: state.ReasonAppealed,
-			Second: true,
+			change: person.Appeal,
 			Text:   "this session was rejected, and is open only for its alert; reject it again unless that rejection was wrong",
 		})
 	}
 	for _, o := range r.Objections {
-		v.Second = v.Second || o.Second
+		v.Second = v.Second || o.takesTwo()
 		if o.Reason != screening.HitReason { // the state refuses an approval until compliance has judged the alert
-			v.Compliance = v.Compliance || o.Compliance
+			v.Compliance = v.Compliance || o.takesCompliance()
 		}
 		if o.Reason != screening.HitReason || (o.Finding != nil && r.isDelisted(o.Finding.List, o.Finding.Entry)) {
 			v.weighed = append(v.weighed, o.keys...)
 		}
-		isOwnDoubt := o.Finding != nil && !o.Second && slices.Contains(sessions, o.Finding.Source)
-		isShown := o.Reason == screening.HitReason || isOwnDoubt
+		v.addContacts(o.contacts)
+		isOwnDoubt := o.Finding != nil && !o.takesTwo() && slices.Contains(sessions, o.Finding.Source)
+		isDuplicate := o.isOnlyContact() && slices.Contains(x.Reasons, reasonDuplicate) && slices.ContainsFunc(o.contacts, contact.isDuplicate)
+		isShown := o.Reason == screening.HitReason || isOwnDoubt || isDuplicate
 		covers := func(was Objection) bool {
-			return was.Reason == o.Reason && was.Session == o.Session && (was.Second || !o.Second)
+			return (was.Reason == o.Reason || o.isOnlyContact()) && was.Session == o.Session && (was.takesTwo() || !o.takesTwo())
 		}
 		if !isShown && !slices.ContainsFunc(v.Objections, covers) {
 			v.Objections = append(v.Objections, o)
@@ -137,6 +141,16 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 	if found := r.applicant.Found; found != nil && state.VerifiesPerson(x) {
 		v.verifications = append(v.verifications, x)
 		for _, c := range found.Subjects.Candidates {
+			v.lookAlikes = append(v.lookAlikes, state.LookAlikeKey(c.Subject))
+		}
+	}
+}
+
+// addContacts notes that an approval weighs some contacts. Those with only a similar face can be told apart for good.
+func (v *Verdict) addContacts(all []contact) {
+	for _, c := range all {
+		v.weighed = append(v.weighed, c.key())
+		if slices.Equal(c.ways, []Way{ByFace}) {
 			v.lookAlikes = append(v.lookAlikes, state.LookAlikeKey(c.Subject))
 		}
 	}

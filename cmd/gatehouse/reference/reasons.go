@@ -94,8 +94,11 @@ func standingReasons() []ruleset.Description {
 	return []ruleset.Description{
 		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding, or follows a revocation; "+
 			"if the finding is confirmed, an approval takes two members of compliance"),
+		describe(standing.ReasonContact, "an earlier session or a customer has this reference, face or document, and is not plainly harmless"),
+		describe(standing.ReasonUnknownWallet, "no face binds the wallet, and the customer's record does not have its personal identifier"),
+		describe(standing.ReasonOtherWalletFace, "the face differs from the selfie that came with this customer's wallet; an approval takes two people"),
 		describe(standing.ReasonOtherHolder, "the document is on file with another face; an approval takes two people"),
-		describe(standing.ReasonImportedDocument, "an imported customer has the document's number; if they have another face, an approval takes two people"),
+		describe(standing.ReasonImportedDocument, "another customer has the document; unless face and identity agree, an approval takes two people"),
 		describe(standing.ReasonContested, "the reference has no face on file, and its applications in review show different people; two people choose"),
 		describe(standing.ReasonSelfieOnFile, "the selfie is the same file as another customer's"),
 		describe(standing.ReasonOpenAttack, "an undecided session under this reference has clearly shown a print or a screen"),

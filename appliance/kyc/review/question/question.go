@@ -25,6 +25,7 @@ const (
 	Finding    Topic = "finding"
 	Customer   Topic = "customer"
 	Duplicate  Topic = "duplicate"
+	Contact    Topic = "contact"
 	Person     Topic = "person"
 	Live       Topic = "live"
 	Document   Topic = "document"
@@ -95,6 +96,13 @@ func All() []Question {
 			{"same_person", "Yes, but keep the records apart"},
 			{"several_identities", "Yes, under a false identity"},
 		}},
+		{Contact, "Can this person be accepted in view of the earlier contact?", []Answer{
+			{"confirmed", "Yes, I have cleared it up"},
+			{state.ReasonOtherOnFile, "Yes, that was another person"},
+			{state.ReasonSameOnFile, "Yes, join the two records"},
+			{NotEstablished, "No, but it may be a mistake"},
+			{"several_identities", "No, they use several identities"},
+		}},
 		{Person, "Do the pictures show the same person?", []Answer{
 			{"same_person", "Yes"},
 			{"confirmed", "I confirmed it in another way"},
@@ -144,6 +152,8 @@ func TopicOf(code string) Topic {
 		return Finding
 	case is("subject", "document.other_face", "document.on_file"):
 		return Customer
+	case is("contact"):
+		return Contact
 	case is("duplicate"):
 		return Duplicate
 	case is("liveness", "presence", "duty.liveness", "selfie.document", "selfie.on_file", "selfie.grey", "selfie.not_human"):

@@ -1,0 +1,168 @@
+package standing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// This file has rules 1 and 2 of docs/compliance/findings.md. The rules approve an application only if each of its earlier
+// contacts is on the short list of what is harmless, or has been weighed. So a story that nobody has foreseen goes to a person.
+
+const (
+	// ReasonContact is the reason of an application with an earlier contact that is not harmless.
+	ReasonContact = "contact.earlier"
+	// ReasonOpenAttack replaces it if the contact has shown a print or a screen, and is not decided yet.
+	ReasonOpenAttack = "liveness.other_session"
+)
+
+// contact is a session or an imported row that shares something with an application.
+type contact struct {
+	*command.Session
+	of   *Standing
+	ways []Way
+}
+
+func (c contact) shares(way Way) bool { return slices.Contains(c.ways, way) }
+
+// isApproval reports whether the bank has accepted the contact, and has not taken that back. A case may be open about it.
+func (c contact) isApproval() bool {
+	isReopened := state.HasUndecidedCase(c.Session) && state.IsOnFile(c.Session) && !c.Past.GetRejected()
+	return state.IsCleared(c.Session) || isReopened
+}
+
+// isDuplicate reports whether the contact is another customer with the applicant's face.
+func (c contact) isDuplicate() bool {
+	return c.isApproval() && c.shares(ByFace) && !c.shares(ByReference)
+}
+
+// key returns what a vote stores once it has weighed the contact. It changes with the contact. A customer's approvals share one,
+// so that each of their visits does not send a look-alike to review again.
+func (c contact) key() string {
+	if c.isApproval() {
+		return fmt.Sprintf("contact/%s/%t", c.Subject, c.of.hasEnded)
+	}
+	return fmt.Sprintf("contact/%s/%s/%d", c.Id, c.Outcome, c.FinishedNs)
+}
+
+// contacts returns the applicant's, the newest of each person first.
+func (r *Assessment) contacts() (all []contact) {
+	a := r.applicant
+	for i, p := range slices.Concat(r.own, r.others) {
+		isOwn := i < len(r.own)
+		isLookAlike := slices.ContainsFunc(p.Subjects, r.knowsLookAlike) || slices.ContainsFunc(r.own[0].Subjects, p.knowsLookAlike)
+
+		for _, x := range p.Sessions {
+			c := contact{Session: x, of: p}
+			if isOwn {
+				c.ways = append(c.ways, ByReference)
+			}
+			if r.hasFaceOf(x) && (isOwn || !isLookAlike) {
+				c.ways = append(c.ways, ByFace)
+			}
+			if shareAny(x.Marks.GetDocuments(), a.Documents) {
+				c.ways = append(c.ways, ByDocument)
+			}
+
+			keepsOnlyFindings := x.AlertsOf != "" // of a detached session or an impostor
+			if len(c.ways) > 0 && x.Id != a.Session.Id && !slices.Contains(a.decidedWith, x.Id) && x.State != state.Erased && !keepsOnlyFindings {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// checkContacts objects to each contact of an application that is neither harmless nor weighed. Its finding, if it has one, has
+// given an objection already.
+func (s *Service) checkContacts(ctx context.Context, r *Assessment) error {
+	own := r.applicant.Session
+	if r.isTest || state.IsReauthentication(own) || state.IsMonitoring(own) || state.IsOnFile(own) {
+		return nil
+	}
+
+	for _, c := range r.contacts() {
+		key := c.key()
+		if r.isWeighed(key) || r.hasDisplacedContact(c) {
+			continue
+		}
+		switch isHarmless, err := s.isHarmless(ctx, r, c); {
+		case err != nil && !records.IsUnreadable(err):
+			return err
+		case err == nil && isHarmless:
+			continue
+		}
+
+		i := slices.IndexFunc(r.Objections, func(o Objection) bool { return o.Session == c.Id || slices.Contains(o.keys, key) })
+		if i < 0 {
+			r.Objections = append(r.Objections, objectionToContact(c))
+			i = len(r.Objections) - 1
+		}
+		r.Objections[i].contacts = append(r.Objections[i].contacts, c)
+	}
+	return nil
+}
+
+// hasDisplacedContact reports whether two people have put this customer in the contact's place, and so have weighed it.
+func (r *Assessment) hasDisplacedContact(c contact) bool {
+	return !r.bringsOtherFace() && r.own[0].Record.HasDisplaced(c.Id)
+}
+
+// isHarmless is the whole list of what lets the rules approve in spite of a contact.
+func (s *Service) isHarmless(ctx context.Context, r *Assessment, c contact) (bool, error) {
+	isUndoneImport := c.Imported != nil && !state.IsImported(c.Session)
+	switch {
+	case isUndoneImport || slices.Contains(c.of.dismissed, c.Id):
+		return true, nil
+	case c.isApproval() && state.ImportedStatus(c.Session) == "":
+		isCustomer, err := s.isThisCustomer(r, c)
+		return isCustomer && !c.of.hasEnded, err
+	case state.IsMonitoring(c.Session) && !state.IsApplication(c.Session): // a file that has ended
+		return c.shares(ByReference) && c.State != state.Rejected && c.of.IsCustomer(), nil
+	}
+	return s.isOwnHarmlessAttempt(ctx, r, c)
+}
+
+// isThisCustomer reports whether an approval is the applicant's own. The record's table says what may differ from it. Without
+// two references, only the identity can tell them apart.
+func (s *Service) isThisCustomer(r *Assessment, c contact) (bool, error) {
+	if c.shares(ByReference) {
+		return true, nil
+	}
+	if c.of.hasReference && r.own[0].hasReference {
+		return false, nil
+	}
+	difference, err := s.differenceFrom(r.applicant, c.Session)
+	return difference == person.SameIdentity, err
+}
+
+// isOnlyContact reports whether nothing but an earlier contact gives the objection.
+func (o Objection) isOnlyContact() bool { return o.Reason == ReasonContact }
+
+func objectionToContact(c contact) Objection {
+	o := Objection{Reason: ReasonContact, Session: c.Id, Ways: c.ways, keys: []string{c.key()}}
+	shared := joinWays(c.ways)
+	switch {
+	case state.HasUndecidedAttack(c.Session) && c.Outcome == "":
+		o.Reason = ReasonOpenAttack
+		o.Text = "a print or a screen was shown under this reference in session " + c.Id + ", which is not decided yet"
+	case state.IsApplication(c.Session):
+		o.Text = "the bank's archive has an application with this " + shared
+	case c.isApproval() && !c.of.hasEnded && state.ImportedStatus(c.Session) == "":
+		o.Text = "another customer has this " + shared
+	case c.isApproval() || c.State == state.Unmonitored:
+		o.Text = "a former customer has this " + shared
+	case c.Past.GetApproved():
+		o.Text = "an approval with this " + shared + " was taken back"
+	case c.State == state.Rejected:
+		o.Text = "a session with this " + shared + " was rejected"
+	default:
+		o.Text = "a session with this " + shared + " is in review"
+	}
+	return o
+}

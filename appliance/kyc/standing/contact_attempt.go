@@ -1,0 +1,101 @@
+package standing
+
+import (
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// isOwnHarmlessAttempt reports whether a contact is only an earlier try of the applicant, in which nothing was wrong with the
+// person or the document.
+func (s *Service) isOwnHarmlessAttempt(ctx context.Context, r *Assessment, c contact) (bool, error) {
+	hasFinding := slices.ContainsFunc(c.of.Findings, func(f *Finding) bool { return f.Source == c.Id })
+	if hasFinding || c.Past.GetApproved() || c.Marks.GetReplayed() || state.HasUndecidedAttack(c.Session) {
+		return false, nil
+	}
+	if c.Outcome == "" && !state.IsApplication(c.Session) { // the rules have not decided it, so nothing is known of it
+		return true, nil
+	}
+
+	if isInnocent, err := s.hasOnlyInnocentReasons(c); !isInnocent {
+		return false, err
+	}
+	if isSame, err := s.hasSameIdentity(r, c); !isSame {
+		return false, err
+	}
+	if c.shares(ByFace) {
+		return true, nil
+	}
+	k, err := s.compareIfReadable(ctx, r.applicant, c.Session, fromTemplate|fromPictures)
+	similarity := similarityOf(k)
+	return similarity != person.Different && similarity != person.Unreadable, err
+}
+
+// hasOnlyInnocentReasons reports whether staff have held nothing against an attempt, and the rules only what happens to honest people.
+func (s *Service) hasOnlyInnocentReasons(c contact) (bool, error) {
+	row, err := s.caseOf(c.Session)
+	if err != nil || slices.ContainsFunc(row.GetSteps(), isAgainst) {
+		return false, err
+	}
+	if state.IsApplication(c.Session) {
+		return state.ImportedStatus(c.Session) == state.ImportedApplicant, nil
+	}
+	d, err := s.decisionOf(c.Session)
+	if err != nil || len(d.Reasons) != len(c.Reasons) { // a case has added a reason
+		return false, err
+	}
+
+	isPoor := slices.ContainsFunc(d.Reasons, func(reason records.Reason) bool { return reason.Class == ruleset.Retake })
+	for i, reason := range d.Reasons {
+		isExpired := reason.Signal == ruleset.Unexpired
+		followsFromPicture := isPoor && (reason.Class == ruleset.Retake || reason.Signal == ruleset.Match || reason.Signal == "")
+		if !isExpired && !followsFromPicture && !isOnlyWaiting(c.Reasons[i]) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// isAgainst reports whether staff have done more in a case than to ask for pictures or type a name. A secret vote counts, or its
+// effect would give it away.
+func isAgainst(step *command.Step) bool {
+	return step.Action != state.StepRetake && step.Action != state.StepIdentify
+}
+
+// isOnlyWaiting reports whether a reason says nothing about the applicant, but that the bank lacks something.
+func isOnlyWaiting(code string) bool {
+	return slices.Contains([]string{"presence.not_vouched", "presence.insufficient", state.ReasonAwaitsList, state.ReasonNoConnector}, code)
+}
+
+// hasSameIdentity reports whether what a contact has shown with certainty is the applicant's identity, or one on their record.
+func (s *Service) hasSameIdentity(r *Assessment, c contact) (bool, error) {
+	if state.IsReauthentication(c.Session) {
+		return true, nil
+	}
+	h, err := s.history(c.Session)
+	if err != nil {
+		return false, err
+	}
+
+	var shown []person.Identity
+	switch {
+	case state.IsApplication(c.Session) && len(h.Queries) > 0:
+		shown = measurement.IdentitiesOf(h.Queries[0])
+	case CertainIdentity(h.Document) != nil:
+		shown = measurement.IdentityOf(h.Document)
+	}
+	differs := func(own []person.Identity) bool { return person.Differ(own, shown) != person.SameIdentity }
+	if !slices.ContainsFunc(r.applicant.Identities, differs) {
+		return true, nil
+	}
+
+	record, err := s.recordOf(r)
+	isOnRecord := func(e *person.Entry) bool { return e.IsLive() && len(e.Spellings) > 0 && !differs(e.Spellings) }
+	return slices.ContainsFunc(record, isOnRecord), err
+}

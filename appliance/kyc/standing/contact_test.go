@@ -1,0 +1,128 @@
+package standing_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/engine/specimen"
+	"gatehouse/store/state"
+)
+
+func checkDocument(b *banktest.Bank, reference string, p banktest.Person) *session.Session {
+	return b.Submit(b.Create(state.KindDocument, reference), p.Passport())
+}
+
+func renewed(p banktest.Person) banktest.Person {
+	p.Number = "KH77Q2B10"
+	return p
+}
+
+func TestHarmlessContacts(t *testing.T) {
+	for what, earlier := range map[string]func(*banktest.Bank){
+		"an approval":         func(b *banktest.Bank) { b.Onboard("K-1", emeka) },
+		"an expired passport": func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport().With("document.expired"), emeka.Selfie()) },
+		"one under another reference": func(b *banktest.Bank) {
+			b.Verify("K-2", emeka.Passport().With("document.expired"), emeka.Selfie())
+		},
+		"a blurred passport":    func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport().With("document.blurred"), emeka.Selfie()) },
+		"a dim selfie":          func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport(), emeka.Selfie().With("liveness.doubtful")) },
+		"an empty session":      func(b *banktest.Bank) { b.Abandon(b.Create(state.KindIdentity, "K-1")) },
+		"an anonymous check":    func(b *banktest.Bank) { checkDocument(b, "", emeka) },
+		"a check by reference":  func(b *banktest.Bank) { checkDocument(b, "K-1", emeka) },
+		"a stranger's approval": func(b *banktest.Bank) { b.Onboard("K-2", ingrid) },
+	} {
+		b := banktest.New(t)
+		earlier(b)
+		s := b.Onboard("K-1", renewed(emeka))
+		assert.Equal(t, state.Approved, s.State, "after %s, with the reasons %v", what, s.Reasons)
+	}
+}
+
+func TestOtherContactsAreReviewedOnce(t *testing.T) {
+	expired := emeka.Passport().With("document.expired")
+	for what, c := range map[string]struct {
+		earlier   func(*banktest.Bank)
+		reference string
+		applicant banktest.Person
+	}{
+		"the same face with another identity": {
+			earlier:   func(b *banktest.Bank) { b.Verify("K-2", expired, emeka.Selfie()) },
+			reference: "K-1",
+			applicant: ingrid.WithFaceOf(emeka),
+		},
+		"another person under the reference": {
+			earlier:   func(b *banktest.Bank) { b.Verify("K-1", expired, emeka.Selfie()) },
+			reference: "K-1",
+			applicant: ingrid,
+		},
+		"a passport that staff found not valid": {
+			earlier:   func(b *banktest.Bank) { revoke(b, b.Onboard("K-1", emeka), state.ReasonNotValid) },
+			reference: "K-1",
+			applicant: emeka,
+		},
+		"an identity that was not established": {
+			earlier:   func(b *banktest.Bank) { b.Reject(b.Reviewer, b.OpenCase("K-2", emeka), state.ReasonNotEstablished) },
+			reference: "K-1",
+			applicant: emeka,
+		},
+		"a doubtful match that waits": {
+			earlier:   func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport(), emeka.Selfie().With(specimen.Review)) },
+			reference: "K-1",
+			applicant: emeka,
+		},
+	} {
+		b := banktest.New(t)
+		c.earlier(b)
+		s := b.Onboard(c.reference, c.applicant)
+		require.Equal(t, []string{standing.ReasonContact}, s.Reasons, "the reasons after %s", what)
+		v, err := b.Reviews.Verdict(t.Context(), b.Case(s))
+		require.NoError(t, err)
+		require.Len(t, v.Objections, 1, "the objections after %s", what)
+		assert.NotEmpty(t, v.Objections[0].Session, "the contact to compare with, after %s", what)
+
+		b.Approve(b.Reviewer, s, "confirmed")
+		require.Equal(t, state.Approved, b.State(s), "after %s and one vote", what)
+		assert.Equal(t, state.Approved, b.Onboard(c.reference, c.applicant).State, "the next application after %s", what)
+	}
+}
+
+func TestRevokedPassportPassesNoDocumentCheck(t *testing.T) {
+	b := banktest.New(t)
+	revoke(b, b.Onboard("K-1", emeka), state.ReasonNotValid)
+	for _, reference := range []string{"K-1", "K-2", ""} {
+		assert.Equal(t, state.InReview, checkDocument(b, reference, emeka).State, "under the reference %q", reference)
+	}
+}
+
+func TestWeighedContactCountsAgainWhenItChanges(t *testing.T) {
+	b := banktest.New(t)
+	first := b.OpenCase("K-1", emeka)
+	b.Approve(b.Reviewer, b.Onboard("K-1", emeka), "confirmed")
+	require.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "while the first application waits")
+
+	b.Reject(b.Reviewer, first, state.ReasonNotValid)
+	assert.Equal(t, state.InReview, b.Onboard("K-1", emeka).State, "once staff have rejected it")
+}
+
+func TestFormerCustomerIsReviewed(t *testing.T) {
+	b := banktest.New(t)
+	b.EndRelationship(b.Onboard("K-1", emeka))
+	assert.Equal(t, []string{standing.ReasonContact}, b.Onboard("K-1", emeka).Reasons)
+}
+
+func TestTwinDoesNotRenameHerSisterWithOneVote(t *testing.T) {
+	b := banktest.New(t)
+	twin := renewed(emeka)
+	twin.GivenNames = "NKECHI"
+	b.Onboard("K-1", emeka)
+	b.Approve(b.Reviewer, b.Onboard("K-2", twin), state.ReasonOtherOnFile)
+
+	s := b.Onboard("K-1", twin)
+	assert.Contains(t, s.Reasons, standing.ReasonImportedDocument)
+	approveByTwo(t, b, s, "same_person")
+}
