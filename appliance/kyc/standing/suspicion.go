@@ -11,7 +11,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// suspicion is a check whose failure is a finding. docs/compliance/findings.md lists them.
+// suspicion is a check whose failure is a finding. docs/reference/session-details.md lists them.
 type suspicion struct {
 	signal, reason string
 	// ofFace means that the finding is attached to the selfie. A search's result is not, or it would pass to every look-alike.
