@@ -75,7 +75,9 @@ func TestOnlyACustomerIsActive(t *testing.T) {
 func TestApplicantOwnsNothing(t *testing.T) {
 	b := newBank(t)
 	b.importOne(emeka.Row("K-1", emeka.Passport(), rafael.Selfie()).As(customerfile.StatusRejected))
-	assert.Equal(t, state.Approved, b.Verify("K-1", emeka.Passport(), emeka.Selfie()).State, "the holder of a rejected application's passport")
+	holder := b.Verify("K-1", emeka.Passport(), emeka.Selfie())
+	b.Approve(b.Reviewer, holder, "confirmed")
+	assert.Equal(t, state.Approved, b.State(holder), "the holder of a rejected application's passport, after one vote")
 
 	first := b.importOne(ingrid.Row("K-2", ingrid.Selfie()).As(customerfile.StatusApplicant))
 	later := b.importOne(ingrid.Row("K-2", ingrid.Selfie()))

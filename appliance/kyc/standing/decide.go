@@ -32,7 +32,7 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 	hasOnlyAlerts := len(cmd.Reasons) > 0 && !slices.ContainsFunc(cmd.Reasons, func(code string) bool { return !state.IsHitReason(code) })
 	for _, o := range r.Objections {
 		isOwn := o.Finding != nil && o.Finding.Source == a.Session.Id
-		if !isApproved && o.isOnlyContact() && !hasOnlyAlerts { // the case shows it
+		if o.isOnlyContact() && cmd.Outcome != state.Approved { // the case shows it anyway
 			continue
 		}
 		mayBeSeen := !isApproved && (!hasOnlyAlerts || o.Reason == screening.HitReason)

@@ -28,7 +28,9 @@ func TestCaseCanOnlyBeRejectedAfterAWithdrawalOfConsent(t *testing.T) {
 	assert.ErrorContains(t, b.Vote(b.Officer, s, state.Approved, "confirmed"), "withdrawn their consent", "approving")
 
 	b.Reject(b.Officer, s, "withdrawn")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of a session with a new consent")
+	next := b.Onboard("K-1", emeka)
+	b.Approve(b.Officer, next, "confirmed")
+	assert.Equal(t, state.Approved, b.State(next), "state of a session with a new consent")
 }
 
 func TestCustomersCaseNeedsNoConsent(t *testing.T) {

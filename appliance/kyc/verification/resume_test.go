@@ -113,7 +113,8 @@ func TestCustomersGoOnWhileAListIsTooOld(t *testing.T) {
 
 	s := waitingSession(t, b, "K-2", ingrid)
 	b.EndRelationship(again)
-	waitingSession(t, b, "K-1", emeka)
+	former := b.Verify("K-1", emeka.Passport(), emeka.Selfie())
+	kyctest.WantProblem(t, b.Vote(b.Reviewer, former, state.Approved, "confirmed"), problem.NotScreened)
 
 	activatePublished(b, "second")
 	b.ResumeWaiting()
@@ -149,7 +150,7 @@ func TestWaitingSessionGoesToReviewers(t *testing.T) {
 		},
 		"the face has become another customer's": func(b *banktest.Bank, _ *session.Session) {
 			b.ActivateList(sanctionedStranger)
-			b.Onboard("K-2", ingrid.WithFaceOf(emeka))
+			b.Approve(b.Reviewer, b.Onboard("K-2", ingrid.WithFaceOf(emeka)), "confirmed")
 		},
 		"the new verification fails": func(b *banktest.Bank, s *session.Session) {
 			b.ActivateList(sanctionedStranger)

@@ -40,12 +40,12 @@ func TestDuplicateFaceIsReviewed(t *testing.T) {
 }
 
 func TestThirdDocumentOfAFaceIsReviewed(t *testing.T) {
-	for want, borrowed := range map[string][]banktest.Person{state.Approved: {ingrid, ingrid}, state.InReview: {ingrid, rafael}} {
+	for want, borrowed := range map[string][]banktest.Person{"contact.earlier": {ingrid, ingrid}, "duplicate.attempts": {ingrid, rafael}} {
 		b := banktest.New(t)
 		for i, holder := range borrowed {
 			b.Verify(fmt.Sprint("K-", i), holder.WithFaceOf(emeka).Passport().With("document.expired"), emeka.Selfie())
 		}
-		assert.Equal(t, want, b.Onboard("K-9", emeka).State, "state after trying the passports of %v", borrowed)
+		assert.Equal(t, []string{want}, b.Onboard("K-9", emeka).Reasons, "reasons after trying the passports of %v", borrowed)
 	}
 }
 
