@@ -3762,6 +3762,8 @@ type DecideCase struct {
 	ChangeSum     []byte                 `protobuf:"bytes,331,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // a keyed hash of those changes, to which the vote is bound
 	Aliases       []*EntryAlias          `protobuf:"bytes,530,rep,name=aliases,proto3" json:"aliases,omitempty"`                                  // of an approval
 	EarlierHolder string                 `protobuf:"bytes,332,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // same_person, mistake or impostor; empty: the voter does not say
+	Replayed      bool                   `protobuf:"varint,570,opt,name=replayed,proto3" json:"replayed,omitempty"`                               // of a rejection: the session shows an earlier customer's own face and name
+	Unblock       []string               `protobuf:"bytes,571,rep,name=unblock,proto3" json:"unblock,omitempty"`                                  // of the approval of an appeal: the blocklist entries that were made from its session
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3920,6 +3922,20 @@ func (x *DecideCase) GetEarlierHolder() string {
 		return x.EarlierHolder
 	}
 	return ""
+}
+
+func (x *DecideCase) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *DecideCase) GetUnblock() []string {
+	if x != nil {
+		return x.Unblock
+	}
+	return nil
 }
 
 // EnterIdentity records the name, date of birth and document number that the holder of a
@@ -12977,6 +12993,7 @@ type Session struct {
 	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
 	Wallet            *Wallet                `protobuf:"bytes,440,opt,name=wallet,proto3" json:"wallet,omitempty"`                                                  // absent until the customer has used a wallet or declined that; set by the state
 	Imported          *Imported              `protobuf:"bytes,320,opt,name=imported,proto3" json:"imported,omitempty"`                                              // of a monitoring record that an import has reached; set by the state
+	LastAttempt       bool                   `protobuf:"varint,570,opt,name=last_attempt,json=lastAttempt,proto3" json:"last_attempt,omitempty"`                    // of a re-authentication: the customer has none left if it fails; set by the state
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -13373,6 +13390,13 @@ func (x *Session) GetImported() *Imported {
 		return x.Imported
 	}
 	return nil
+}
+
+func (x *Session) GetLastAttempt() bool {
+	if x != nil {
+		return x.LastAttempt
+	}
+	return false
 }
 
 type Evidence struct {
@@ -14999,6 +15023,7 @@ type Blocked struct {
 	CreatedNs     int64                  `protobuf:"varint,6,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	Sealed        []byte                 `protobuf:"bytes,7,opt,name=sealed,proto3" json:"sealed,omitempty"`     // why, sealed under its subject
 	Picture       *Evidence              `protobuf:"bytes,250,opt,name=picture,proto3" json:"picture,omitempty"` // that the face is from, for the next model migration
+	Reached       []string               `protobuf:"bytes,570,rep,name=reached,proto3" json:"reached,omitempty"` // the subjects to whom it has given a case; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15085,6 +15110,13 @@ func (x *Blocked) GetSealed() []byte {
 func (x *Blocked) GetPicture() *Evidence {
 	if x != nil {
 		return x.Picture
+	}
+	return nil
+}
+
+func (x *Blocked) GetReached() []string {
+	if x != nil {
+		return x.Reached
 	}
 	return nil
 }
@@ -16558,6 +16590,7 @@ type Step struct {
 	ChangeSum     []byte   `protobuf:"bytes,330,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // of an approving vote: as in DecideCase
 	EarlierHolder string   `protobuf:"bytes,331,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // likewise
 	WithdrawnNs   int64    `protobuf:"varint,332,opt,name=withdrawn_ns,json=withdrawnNs,proto3" json:"withdrawn_ns,omitempty"`      // of a vote whose action has become withdrawn_vote
+	Replayed      bool     `protobuf:"varint,570,opt,name=replayed,proto3" json:"replayed,omitempty"`                               // of a rejecting vote: as in DecideCase
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -16709,6 +16742,13 @@ func (x *Step) GetWithdrawnNs() int64 {
 		return x.WithdrawnNs
 	}
 	return 0
+}
+
+func (x *Step) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
 }
 
 // Desk counts its cases.
@@ -22708,6 +22748,7 @@ type FollowUp struct {
 	Impostor      *Impostor              `protobuf:"bytes,332,opt,name=impostor,proto3" json:"impostor,omitempty"`
 	Rechecked     string                 `protobuf:"bytes,400,opt,name=rechecked,proto3" json:"rechecked,omitempty"`  // a session whose finding was compared with what is on file now
 	Unfounded     bool                   `protobuf:"varint,401,opt,name=unfounded,proto3" json:"unfounded,omitempty"` // and nothing is left of it
+	Blocked       string                 `protobuf:"bytes,570,opt,name=blocked,proto3" json:"blocked,omitempty"`      // the blocklist entry that the sessions share, if that is the finding
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -22824,6 +22865,13 @@ func (x *FollowUp) GetUnfounded() bool {
 		return x.Unfounded
 	}
 	return false
+}
+
+func (x *FollowUp) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
 }
 
 // Impostor is what the record of a confirmed impostor begins with, sealed under its own key.
@@ -23245,7 +23293,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xb1\x05\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xe9\x05\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
@@ -23268,7 +23316,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"change_sum\x18\xcb\x02 \x01(\fR\tchangeSum\x128\n" +
 	"\aaliases\x18\x92\x04 \x03(\v2\x1d.gatehouse.command.EntryAliasR\aaliases\x12&\n" +
-	"\x0eearlier_holder\x18\xcc\x02 \x01(\tR\rearlierHolder\"\x9b\x02\n" +
+	"\x0eearlier_holder\x18\xcc\x02 \x01(\tR\rearlierHolder\x12\x1b\n" +
+	"\breplayed\x18\xba\x04 \x01(\bR\breplayed\x12\x19\n" +
+	"\aunblock\x18\xbb\x04 \x03(\tR\aunblock\"\x9b\x02\n" +
 	"\rEnterIdentity\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\fR\bidentity\x12\x14\n" +
@@ -24017,7 +24067,7 @@ const file_command_proto_rawDesc = "" +
 	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1b\n" +
 	"\tno_selfie\x18\x04 \x01(\bR\bnoSelfie\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xd7\r\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xfb\r\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -24080,7 +24130,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
 	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x122\n" +
 	"\x06wallet\x18\xb8\x03 \x01(\v2\x19.gatehouse.command.WalletR\x06wallet\x128\n" +
-	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xdd\x03\n" +
+	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\x12\"\n" +
+	"\flast_attempt\x18\xba\x04 \x01(\bR\vlastAttempt\"\xdd\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -24228,7 +24279,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05model\x18\x04 \x01(\tR\x05model\x12\x1d\n" +
 	"\n" +
 	"removed_ns\x18\x05 \x01(\x03R\tremovedNs\x12\x16\n" +
-	"\x06second\x18\x06 \x01(\tR\x06second\"\xf3\x01\n" +
+	"\x06second\x18\x06 \x01(\tR\x06second\"\x8e\x02\n" +
 	"\aBlocked\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -24239,7 +24290,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"created_ns\x18\x06 \x01(\x03R\tcreatedNs\x12\x16\n" +
 	"\x06sealed\x18\a \x01(\fR\x06sealed\x126\n" +
-	"\apicture\x18\xfa\x01 \x01(\v2\x1b.gatehouse.command.EvidenceR\apicture\"\xa2\x01\n" +
+	"\apicture\x18\xfa\x01 \x01(\v2\x1b.gatehouse.command.EvidenceR\apicture\x12\x19\n" +
+	"\areached\x18\xba\x04 \x03(\tR\areached\"\xa2\x01\n" +
 	"\x06Replay\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\fR\arequest\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
@@ -24380,7 +24432,7 @@ const file_command_proto_rawDesc = "" +
 	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\x12!\n" +
 	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
 	"sameFaceAs\x12\x1b\n" +
-	"\bdisputed\x18\xca\x02 \x01(\bR\bdisputed\"\xf0\x03\n" +
+	"\bdisputed\x18\xca\x02 \x01(\bR\bdisputed\"\x8d\x04\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
@@ -24400,7 +24452,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"change_sum\x18\xca\x02 \x01(\fR\tchangeSum\x12&\n" +
 	"\x0eearlier_holder\x18\xcb\x02 \x01(\tR\rearlierHolder\x12\"\n" +
-	"\fwithdrawn_ns\x18\xcc\x02 \x01(\x03R\vwithdrawnNs\".\n" +
+	"\fwithdrawn_ns\x18\xcc\x02 \x01(\x03R\vwithdrawnNs\x12\x1b\n" +
+	"\breplayed\x18\xba\x04 \x01(\bR\breplayed\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
 	"\x04late\x18\x02 \x01(\x04R\x04late\"\xaa\x04\n" +
@@ -24954,7 +25007,7 @@ const file_command_proto_rawDesc = "" +
 	"\fFileSessions\x123\n" +
 	"\afilings\x18\x01 \x03(\v2\x19.gatehouse.command.FilingR\afilings\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
-	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xc8\x03\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xe3\x03\n" +
 	"\bFollowUp\x127\n" +
 	"\btemplate\x18\x01 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\tR\bsessions\x12\x16\n" +
@@ -24968,7 +25021,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05basis\x18\xcb\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x128\n" +
 	"\bimpostor\x18\xcc\x02 \x01(\v2\x1b.gatehouse.command.ImpostorR\bimpostor\x12\x1d\n" +
 	"\trechecked\x18\x90\x03 \x01(\tR\trechecked\x12\x1d\n" +
-	"\tunfounded\x18\x91\x03 \x01(\bR\tunfounded\"\xea\x01\n" +
+	"\tunfounded\x18\x91\x03 \x01(\bR\tunfounded\x12\x19\n" +
+	"\ablocked\x18\xba\x04 \x01(\tR\ablocked\"\xea\x01\n" +
 	"\bImpostor\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12<\n" +
 	"\x06record\x18\x02 \x01(\v2$.gatehouse.command.MonitoredCustomerR\x06record\x12\x18\n" +

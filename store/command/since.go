@@ -27,6 +27,12 @@ const (
 // If package state changes how it applies an existing command, it must check the version too: see
 // rule.Context.IsVersionActive.
 var addedInVersion = addActionVersions(map[any]uint32{
+	"Blocked.reached":              9,
+	"DecideCase.replayed":          9,
+	"DecideCase.unblock":           9,
+	"FollowUp.blocked":             9,
+	"Session.last_attempt":         9,
+	"Step.replayed":                9,
 	"Client.may_vouch":             9,
 	"Finalise.tenants":             9,
 	"ListVersion.first_sanctions":  9,
