@@ -1228,7 +1228,7 @@ type AcknowledgeRequest struct {
 	Alarm string `json:"alarm"`
 }
 
-// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due, subject.status_changed
 type AdditionalEvents = []string
 
 // ApiVersion defines model for ApiVersion.
@@ -2351,7 +2351,7 @@ type Customer struct {
 	Signed *SignedAttributes `json:"signed,omitempty"`
 	Since  time.Time         `json:"since"`
 
-	// Status verified, review, monitored, rejected, former or unverified
+	// Status A held customer is `review`, a clear one `verified`, `monitored` or `unverified`, and an ended one `former`, `rejected` or `unverified`. An applicant is described by their applications
 	Status string `json:"status"`
 
 	// Subject The person's first subject
@@ -2480,6 +2480,17 @@ type CustomerNote struct {
 	Object *string `json:"object,omitempty"`
 	Rating *string `json:"rating,omitempty"`
 	Text   *string `json:"text,omitempty"`
+}
+
+// CustomerStatus defines model for CustomerStatus.
+type CustomerStatus struct {
+	// Status `clear`, `held` or `ended`; `none` if the reference is unknown or erased, or its applicant was never accepted
+	Status string `json:"status"`
+}
+
+// CustomerStatusQuery defines model for CustomerStatusQuery.
+type CustomerStatusQuery struct {
+	SubjectRef string `json:"subject_ref"`
 }
 
 // Customers defines model for Customers.
@@ -6211,7 +6222,7 @@ type WalletReport struct {
 
 // Webhook defines model for Webhook.
 type Webhook struct {
-	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due, subject.status_changed
 	AdditionalEvents *AdditionalEvents `json:"additional_events,omitempty"`
 	CreatedAt        time.Time         `json:"created_at"`
 
@@ -6296,7 +6307,7 @@ type WebhookMessage struct {
 	// Timestamp When the change happened
 	Timestamp time.Time `json:"timestamp"`
 
-	// Type session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn or subject.due
+	// Type session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due or subject.status_changed
 	Type string `json:"type"`
 }
 
@@ -6336,6 +6347,9 @@ type WebhookMessageData struct {
 	// State The session's state. A cancelled session is `expired`
 	State *string `json:"state,omitempty"`
 
+	// Status With `subject.status_changed`: clear, held, ended or, after a restore, none
+	Status *string `json:"status,omitempty"`
+
 	// Subject In place of `session`, in an event about a person
 	Subject *string `json:"subject,omitempty"`
 
@@ -6354,7 +6368,7 @@ type WebhookMessageData struct {
 
 // WebhookRequest defines model for WebhookRequest.
 type WebhookRequest struct {
-	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due, subject.status_changed
 	AdditionalEvents *AdditionalEvents `json:"additional_events,omitempty"`
 
 	// Events Default: these six. It may be empty if there are `additional_events`
@@ -6755,6 +6769,12 @@ type TestConnectorParams struct {
 // ChangeCustomerImportParams defines parameters for ChangeCustomerImport.
 type ChangeCustomerImportParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// GetCustomerStatusParams defines parameters for GetCustomerStatus.
+type GetCustomerStatusParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
 }
 
 // ListCustomersParams defines parameters for ListCustomers.
@@ -7490,6 +7510,9 @@ type ChangeCustomerImportJSONRequestBody = CustomerImportChange
 
 // ImportCustomerMultipartRequestBody defines body for ImportCustomer for multipart/form-data ContentType.
 type ImportCustomerMultipartRequestBody = CustomerImportForm
+
+// GetCustomerStatusJSONRequestBody defines body for GetCustomerStatus for application/json ContentType.
+type GetCustomerStatusJSONRequestBody = CustomerStatusQuery
 
 // ReadDocumentMultipartRequestBody defines body for ReadDocument for multipart/form-data ContentType.
 type ReadDocumentMultipartRequestBody = DocumentForm

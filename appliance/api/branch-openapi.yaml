@@ -67,6 +67,7 @@ security:
 tags:
 - {name: sessions, description: One verification each}
 - {name: capabilities, description: Single operations; only the audit event is stored}
+- {name: subjects, description: People}
 - {name: customers, description: "Lists of people, their risk and periodic review, attachments, and corrections"}
 - {name: retention, description: How long data is kept}
 - {name: screening, description: Lists of sanctioned and exposed persons}
@@ -586,6 +587,31 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/customer-status:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: getCustomerStatus
+      tags: [subjects]
+      summary: Ask for a customer's status by your reference
+      description: |
+        Serve a customer only if they are `clear`. The answer gives no reason, and a key with a branch is refused.
+        The request is a POST so that the reference stays out of URLs; the audit log does not have it either.
+      parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CustomerStatusQuery"}
+            example: {subject_ref: CIF-4711}
+      responses:
+        "200": {description: The status, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/consent-withdrawal:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     post:
@@ -680,6 +706,8 @@ paths:
         when it begins, and `ended` when it ends: an active customer's data is not deleted. If
         you say nothing, an approval that was not revoked counts as `active`. The periods never
         begin before the end of the person's last session.
+
+        Saying `active` for an applicant who was never accepted opens a case, and does not make them a customer.
       requestBody:
         required: true
         content:
@@ -1016,7 +1044,7 @@ components:
       description: "The body that a webhook receives, in every version. Verify its signature first (Standard Webhooks 1.0.0)"
       required: [type, timestamp, data]
       properties:
-        type: {type: string, description: "session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn or subject.due"}
+        type: {type: string, description: "session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due or subject.status_changed"}
         timestamp: {type: string, format: date-time, description: When the change happened}
         data: {$ref: "#/components/schemas/WebhookMessageData"}
     WebhookMessageData:
@@ -1032,6 +1060,7 @@ components:
         detached: {type: boolean, description: "With `session.erased`: the person is not erased"}
         subject: {type: string, description: "In place of `session`, in an event about a person"}
         subject_ref: {type: string, description: "Your reference, if the webhook asks for it and the person is not erased"}
+        status: {type: string, description: "With `subject.status_changed`: clear, held, ended or, after a restore, none"}
         review_due: {type: string, description: "With `subject.due`: the date of the review"}
         document_expires: {type: string, description: "With `subject.due`: the date on which the document expires"}
         webhook: {type: string, description: "Only with `webhook.test`"}
@@ -1380,6 +1409,17 @@ components:
         subject: {type: string, description: The certificate's subject}
         spki_sha256: {type: string, description: "SHA-256 of its SubjectPublicKeyInfo, in base64, as Android and iOS take it"}
         expires_at: {type: string, format: date-time}
+    CustomerStatusQuery:
+      type: object
+      required: [subject_ref]
+      additionalProperties: false
+      properties:
+        subject_ref: {type: string, minLength: 1, maxLength: 256}
+    CustomerStatus:
+      type: object
+      required: [status]
+      properties:
+        status: {type: string, description: "`clear`, `held` or `ended`; `none` if the reference is unknown or erased, or its applicant was never accepted"}
     RelationshipRequest:
       type: object
       required: [state]

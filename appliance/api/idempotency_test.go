@@ -12,7 +12,7 @@ func TestEveryPostCanBeRepeated(t *testing.T) {
 	const (
 		sealAndCluster = "sealNode unsealNode resetHSMLogins addSlot inviteNode transferLeadership rotateAuthority changeClusterCA finaliseVersion rotateKeys"
 		harmless       = "runBackup cancelSession searchSubjects unlockSubject changeTrust pushStatusLists screenFile resetTime acknowledgeAlarm " +
-			"continueAfterRollback"
+			"continueAfterRollback getCustomerStatus"
 	)
 	for _, path := range readDescription(t, "openapi.yaml")["paths"].(node) {
 		post, ok := path.(node)["post"].(node)

@@ -3740,6 +3740,35 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/customer-status:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: getCustomerStatus
+      x-roles: [operator, compliance]
+      x-while: {suspended: true, locked: false}
+      x-audit: access.subject
+      x-client: {name: CustomerStatus, args: [body.subject_ref, Purpose]}
+      tags: [subjects]
+      summary: Ask for a customer's status by your reference
+      description: |
+        Serve a customer only if they are `clear`. The answer gives no reason, and a key with a branch is refused.
+        The request is a POST so that the reference stays out of URLs; the audit log does not have it either.
+      parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CustomerStatusQuery"}
+            example: {subject_ref: CIF-4711}
+      responses:
+        "200": {description: The status, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     get:
@@ -4184,6 +4213,8 @@ paths:
         when it begins, and `ended` when it ends: an active customer's data is not deleted. If
         you say nothing, an approval that was not revoked counts as `active`. The periods never
         begin before the end of the person's last session.
+
+        Saying `active` for an applicant who was never accepted opens a case, and does not make them a customer.
       requestBody:
         required: true
         content:
@@ -7600,7 +7631,7 @@ components:
         session: {type: string, description: That the name is from}
         signed: {$ref: "#/components/schemas/SignedAttributes"}
         branch: {type: string}
-        status: {type: string, description: "verified, review, monitored, rejected, former or unverified"}
+        status: {type: string, description: "A held customer is `review`, a clear one `verified`, `monitored` or `unverified`, and an ended one `former`, `rejected` or `unverified`. An applicant is described by their applications"}
         risk: {type: string, description: "low, medium or high"}
         risk_reason: {type: string}
         risk_of_rules: {type: string, description: Only if compliance has overridden it}
@@ -7697,14 +7728,14 @@ components:
       type: array
       maxItems: 16
       items: {type: string, maxLength: 64}
-      description: "Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due"
+      description: "Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due, subject.status_changed"
     WebhookEvent: {type: string, enum: [session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked]}
     WebhookMessage:
       type: object
       description: "The body that a webhook receives, in every version. Verify its signature first (Standard Webhooks 1.0.0)"
       required: [type, timestamp, data]
       properties:
-        type: {type: string, description: "session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn or subject.due"}
+        type: {type: string, description: "session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due or subject.status_changed"}
         timestamp: {type: string, format: date-time, description: When the change happened}
         data: {$ref: "#/components/schemas/WebhookMessageData"}
     WebhookMessageData:
@@ -7720,6 +7751,7 @@ components:
         detached: {type: boolean, description: "With `session.erased`: the person is not erased"}
         subject: {type: string, description: "In place of `session`, in an event about a person"}
         subject_ref: {type: string, description: "Your reference, if the webhook asks for it and the person is not erased"}
+        status: {type: string, description: "With `subject.status_changed`: clear, held, ended or, after a restore, none"}
         review_due: {type: string, description: "With `subject.due`: the date of the review"}
         document_expires: {type: string, description: "With `subject.due`: the date on which the document expires"}
         webhook: {type: string, description: "Only with `webhook.test`"}
@@ -8540,6 +8572,17 @@ components:
         recordings: {type: integer}
         recordings_at: {type: string, format: date-time, description: Present if there are recordings}
         on_hold: {type: boolean, description: "`true` if the person or a session is on hold, which stays"}
+    CustomerStatusQuery:
+      type: object
+      required: [subject_ref]
+      additionalProperties: false
+      properties:
+        subject_ref: {type: string, minLength: 1, maxLength: 256}
+    CustomerStatus:
+      type: object
+      required: [status]
+      properties:
+        status: {type: string, description: "`clear`, `held` or `ended`; `none` if the reference is unknown or erased, or its applicant was never accepted"}
     SubjectQuery:
       type: object
       required: [text]

@@ -152,6 +152,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = CustomersForm(t, "c-1,Utopia Trading")
 	case "searchSubjects":
 		body, headers = JSON(`{"text":"customer"}`), []string{"Purpose: support"}
+	case "getCustomerStatus":
+		body, headers = JSON(`{"subject_ref":"customer"}`), []string{"Purpose: support"}
 	case "screenName":
 		body = JSON(`{"name":"Utopia Trading"}`)
 	case "eraseSubject", "removeBlocked":

@@ -553,6 +553,11 @@ func (c *Client) SearchSubjects(ctx context.Context, text string, why api.Purpos
 	return doJSON[api.SubjectMatches](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subject-searches"}}.withJSON(api.SubjectQuery{Text: text}).withPurpose(why))
 }
 
+// CustomerStatus calls POST /v1/customer-status: Ask for a customer's status by your reference.
+func (c *Client) CustomerStatus(ctx context.Context, subject_ref string, why api.Purpose) (*api.CustomerStatus, error) {
+	return doJSON[api.CustomerStatus](ctx, c, request{method: http.MethodPost, path: []string{"v1", "customer-status"}}.withJSON(api.CustomerStatusQuery{SubjectRef: subject_ref}).withPurpose(why))
+}
+
 // Subject calls GET /v1/subjects/{subject}: The data stored about a person.
 func (c *Client) Subject(ctx context.Context, subject string, why api.Purpose) (*api.Subject, error) {
 	return doJSON[api.Subject](ctx, c, request{method: http.MethodGet, path: []string{"v1", "subjects", subject}}.withPurpose(why))

@@ -11867,6 +11867,7 @@ type Subject struct {
 	// Of the person, as the bank says: active, ended; empty: it has never said. And since when.
 	Relationship            string  `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
 	RelationshipNs          int64   `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
+	Status                  string  `protobuf:"bytes,560,opt,name=status,proto3" json:"status,omitempty"`                                                                    // of the person: clear, held, ended; empty: none, or not migrated yet; set by the state
 	Reauthentications       uint32  `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`                                             // of the person: submitted since the last approval or unlock
 	Outlived                bool    `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                                                                // it was erased at the end of its time
 	List                    string  `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                                                          // of a version of this screening list: nor has it
@@ -11992,6 +11993,13 @@ func (x *Subject) GetRelationshipNs() int64 {
 		return x.RelationshipNs
 	}
 	return 0
+}
+
+func (x *Subject) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
 }
 
 func (x *Subject) GetReauthentications() uint32 {
@@ -16032,7 +16040,7 @@ type Notice struct {
 	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Type            string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	Session         string                 `protobuf:"bytes,3,opt,name=session,proto3" json:"session,omitempty"`
-	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"` // of the session, or the status of the subject
 	Outcome         string                 `protobuf:"bytes,5,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	AtNs            int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	SinceNs         int64                  `protobuf:"varint,7,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // in the outbox: at_ns, or when it was sent again
@@ -19550,6 +19558,7 @@ type SetRelationship struct {
 	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	Relationship  string                 `protobuf:"bytes,2,opt,name=relationship,proto3" json:"relationship,omitempty"` // active, ended
 	SinceNs       int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`
+	Report        string                 `protobuf:"bytes,560,opt,name=report,proto3" json:"report,omitempty"` // a new id for the session that carries the case, if the person was never accepted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19603,6 +19612,13 @@ func (x *SetRelationship) GetSinceNs() int64 {
 		return x.SinceNs
 	}
 	return 0
+}
+
+func (x *SetRelationship) GetReport() string {
+	if x != nil {
+		return x.Report
+	}
+	return ""
 }
 
 // Policy is one version of a tenant's rules or settings.
@@ -23973,7 +23989,7 @@ const file_command_proto_rawDesc = "" +
 	"\tmay_vouch\x18\xf4\x03 \x01(\bR\bmayVouch\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb5\x06\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xd4\x06\n" +
 	"\aSubject\x12\x14\n" +
 	"\x02id\x18\x01 \x01(\tB\x04\xa8\xb5\x18\x01R\x02id\x12\x1c\n" +
 	"\x06tenant\x18\x02 \x01(\tB\x04\xa8\xb5\x18\x01R\x06tenant\x12\x16\n" +
@@ -23987,7 +24003,8 @@ const file_command_proto_rawDesc = "" +
 	"\ablocked\x18\b \x01(\tB\x04\xa8\xb5\x18\x01R\ablocked\x12\x1c\n" +
 	"\x06person\x18\f \x01(\tB\x04\xa8\xb5\x18\x03R\x06person\x12(\n" +
 	"\frelationship\x18\r \x01(\tB\x04\xa8\xb5\x18\x03R\frelationship\x12-\n" +
-	"\x0frelationship_ns\x18\x0e \x01(\x03B\x04\xa8\xb5\x18\x03R\x0erelationshipNs\x123\n" +
+	"\x0frelationship_ns\x18\x0e \x01(\x03B\x04\xa8\xb5\x18\x03R\x0erelationshipNs\x12\x1d\n" +
+	"\x06status\x18\xb0\x04 \x01(\tB\x04\xa8\xb5\x18\x03R\x06status\x123\n" +
 	"\x11reauthentications\x18\x87\x01 \x01(\rB\x04\xa8\xb5\x18\x01R\x11reauthentications\x12 \n" +
 	"\boutlived\x18\x0f \x01(\bB\x04\xa8\xb5\x18\x03R\boutlived\x12\x18\n" +
 	"\x04list\x18\t \x01(\tB\x04\xa8\xb5\x18\x01R\x04list\x12'\n" +
@@ -24702,11 +24719,12 @@ const file_command_proto_rawDesc = "" +
 	"\x02by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x1d\n" +
 	"\n" +
 	"created_ns\x18\x06 \x01(\x03R\tcreatedNs\x12\x19\n" +
-	"\buntil_ns\x18\a \x01(\x03R\auntilNs\"j\n" +
+	"\buntil_ns\x18\a \x01(\x03R\auntilNs\"\x83\x01\n" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xf4\x04\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\x12\x17\n" +
+	"\x06report\x18\xb0\x04 \x01(\tR\x06report\"\xf4\x04\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +

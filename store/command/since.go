@@ -46,6 +46,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Session.vouched_by":           9,
 	"SetBranch.keeps_branch":       9,
 	"SetBranch.may_vouch":          9,
+	"SetRelationship.report":       9,
+	"Subject.status":               9,
 	"Tenant.has_had_two_admins":    9,
 	"Tenant.live_since_ns":         9,
 	"Tenant.screens_elsewhere":     9,

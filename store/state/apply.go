@@ -29,6 +29,7 @@ type applier struct {
 	rule.Context
 	entryCounters
 	clockSteady bool                  // the clock has not jumped recently
+	isQuiet     bool                  // a migration is at work, of which no webhook is told
 	fault       error                 // first fault in a task of this TICK
 	approved    *command.OpenProposal // that the command approves, if any
 	afterFlush  func() error          // changes how rows are stored, which is no part of the state hash
@@ -82,6 +83,9 @@ func (a *applier) run(payload proto.Message) error {
 		return err
 	}
 	if err := a.recordEvents(a.Events); err != nil {
+		return err
+	}
+	if err := a.settleStatuses(); err != nil {
 		return err
 	}
 	if now := a.ProposedAtNs; now > int64(db.MetaUint64(a, table.MetaTime)) {

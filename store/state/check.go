@@ -192,7 +192,7 @@ func (c *checker) checkTenant(id string) error {
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
 		c.checkLists, c.checkTrust, c.checkProposals,
 		c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,
-		c.checkFindings, c.checkSharers, c.checkRevisions, c.checkRecords} {
+		c.checkFindings, c.checkSharers, c.checkRevisions, c.checkRecords, c.checkStatuses} {
 		if err := do(id); err != nil {
 			return err
 		}

@@ -116,7 +116,7 @@ func (c *checker) checkSessions(tenant string) error {
 			{!isDecided || has&decided != 0, "the audit log has no decision for the session"},
 			{isDecided == row(table.Results, table.Key(tenant, s.Id)), "the session has a result and no decision, or a decision and no result"},
 			{isDecided || IsMonitoring(s) || !row(table.Templates, table.Key(tenant, s.Id)), "the session has a template and no decision"},
-			{!IsMonitoring(s) || s.State == Erased || (s.State != Approved && row(table.Identities, k)),
+			{!IsMonitoring(s) || s.State == Erased || (s.State != Approved && (row(table.Identities, k) || IsAccountReport(s))),
 				"the monitoring record is approved or has no identity"},
 			{s.State != InReview || row(table.Cases, table.Key(tenant, s.Id)) || !isBackfillDone(c, table.MetaCasesMigrated),
 				"the session is in review and has no case"},

@@ -24,7 +24,7 @@ func IsApplication(s *command.Session) bool { return s.GetImported().GetApplicat
 
 // Application returns a subject's imported application, or ErrNotFound.
 func (v *View) Application(tenant, subject string) (*command.Session, error) {
-	return findSessionOf(v, tenant, subject, IsApplication)
+	return findSessionOf(v, tenant, subject, isImportedApplication)
 }
 
 // recordApplication stores the identity of a row in its subject's application, which it creates if there is none.
@@ -39,7 +39,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 		return err
 	}
 
-	s, err := findSessionOf(a, a.Tenant, m.Subject.Id, IsApplication)
+	s, err := findSessionOf(a, a.Tenant, m.Subject.Id, isImportedApplication)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if !first.NewRecord || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil {

@@ -127,7 +127,7 @@ func (a *applier) findBarOfRow(p *command.ImportCustomer) (PictureBar, error) {
 		return findPictureBar(a, a.Tenant, subject)
 	}
 
-	s, err := findSessionOf(a, a.Tenant, subject, IsApplication)
+	s, err := findSessionOf(a, a.Tenant, subject, isImportedApplication)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return 0, err
 	}

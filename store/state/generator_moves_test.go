@@ -444,7 +444,16 @@ func (g *generator) erasure() {
 
 func (g *generator) retentionMove() {
 	if g.oneIn(2) {
-		g.step(g.relation(g.pick().Subject, oneOf(g, state.RelationshipActive, state.RelationshipEnded, state.RelationshipEnded), g.now))
+		p := &command.SetRelationship{
+			Subject:      g.pick().Subject,
+			Relationship: oneOf(g, state.RelationshipActive, state.RelationshipEnded, state.RelationshipEnded),
+			SinceNs:      g.now,
+		}
+		if p.Relationship == state.RelationshipActive {
+			p.Report = g.name("ses")
+			g.sessions = append(g.sessions, p.Report)
+		}
+		g.step(g.command(command.Type_SET_RELATIONSHIP, "ten_a", p))
 		return
 	}
 	p := oneOf(g, periods(1, 2, 60), periods(2, 1, 60), periods(60, 60, 120))

@@ -28,6 +28,9 @@ func IsMonitoring(s *command.Session) bool { return s.GetKind() == KindMonitorin
 
 // IsRescreened reports whether a session's customer is compared with changed lists.
 func IsRescreened(s *command.Session) bool {
+	if IsAccountReport(s) {
+		return false
+	}
 	if IsMonitoring(s) {
 		return s.State == InReview || s.State != Erased && s.MonitoringEndedNs == 0
 	}
@@ -143,6 +146,9 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	}
 	if s.Imported != nil && a.Type == command.Type_MONITOR_CUSTOMERS {
 		s.Imported.NewSubject = false
+		if hasStatuses(a) && !IsImported(s) { // this file vouches for a record that an undone import has left
+			s.Imported.NewRecord = false
+		}
 	}
 	a.followUpOnImport(s)
 	a.setMonitoringEnd(s, 0)

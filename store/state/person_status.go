@@ -22,14 +22,17 @@ const reasonSanctions = "screening.hit"
 
 // CustomerStatus returns the status of the person to whom a subject belongs, or "" if they have none. Error: ErrNotFound.
 func (v *View) CustomerStatus(tenant, subject string) (string, error) {
-	return customerStatus(v, tenant, subject)
+	return LoadCustomerStatus(v, tenant, subject)
 }
 
-// customerStatus is CustomerStatus for a rule. It does not see what the rule's own entry has changed, which computeStatus does.
-func customerStatus(r db.Scanner, tenant, subject string) (string, error) {
+// LoadCustomerStatus is CustomerStatus for a rule. A stored status is that of the start of the rule's entry.
+func LoadCustomerStatus(r db.Scanner, tenant, subject string) (string, error) {
 	first, err := loadFirstSubject(r, tenant, subject)
 	if err != nil {
 		return "", err
+	}
+	if first.Status != "" || isBackfillDone(r, table.StatusesKey(tenant)) {
+		return first.Status, nil
 	}
 	computed, err := computeStatus(r, first)
 	return computed.status, err
@@ -83,28 +86,31 @@ func computeStatus(r db.Scanner, first *command.Subject) (computedStatus, error)
 func loadApprovals(r db.Scanner, first *command.Subject, record *Record) (all []approval, stands bool, err error) {
 	seen := map[string]bool{}
 	for _, id := range approvalCandidates(r, record) {
-		k := table.Key(first.Tenant, id)
-		if seen[id] || (stands && r.Get(table.Cases, k) == nil) {
+		if seen[id] || (stands && r.Get(table.Cases, table.Key(first.Tenant, id)) == nil) {
 			continue
 		}
 		seen[id] = true
 
-		s, err := db.Load[command.Session](r, table.Sessions, k)
-		if err != nil {
-			return nil, false, db.CorruptRowError(table.Sessions, k, err)
-		}
-		c, err := db.LoadOptional[command.Case](r, table.Cases, k)
+		one, err := loadApproval(r, first.Tenant, id)
 		if err != nil {
 			return nil, false, err
 		}
-
-		one, entry := approval{s, c}, record.Entry(id)
-		if one.isInForce(entry) {
+		if entry := record.Entry(id); one.isInForce(entry) && !record.hasSuperseded(entry) {
 			all = append(all, one)
 			stands = stands || one.makesCustomer(first, entry)
 		}
 	}
 	return all, stands, nil
+}
+
+func loadApproval(r db.Reader, tenant, session string) (approval, error) {
+	k := table.Key(tenant, session)
+	s, err := db.Load[command.Session](r, table.Sessions, k)
+	if err != nil {
+		return approval{}, db.CorruptRowError(table.Sessions, k, err)
+	}
+	c, err := db.LoadOptional[command.Case](r, table.Cases, k)
+	return approval{s, c}, err
 }
 
 // approvalCandidates returns the sessions on a record, the newest first, and then those with a finding. A long record drops
@@ -133,6 +139,14 @@ func (one approval) isInForce(entry *command.PersonEntry) bool {
 		return IsCleared(one.Session)
 	}
 	return !one.Past.GetRejected() && !one.isAppealed()
+}
+
+// hasSuperseded reports whether an entry, which may be nil, was revoked, and two people have accepted the customer anew after it. Its
+// case may then be about an earlier holder.
+func (r *Record) hasSuperseded(entry *command.PersonEntry) bool {
+	return entry != nil && !IsLive(entry) && slices.ContainsFunc(r.Faces(), func(later *command.PersonEntry) bool {
+		return later.People == twoPeople && later.Revision > entry.Revision
+	})
 }
 
 // isAppealed reports whether the case has rejected the approval, and was reopened afterwards.
@@ -190,6 +204,17 @@ func questionsApproval(step *command.Step) bool {
 	return isReopenedByStaff || step.Action == StepEscalate || step.Action == StepRetake || mayReject(step)
 }
 
+// StepsSinceApproval returns what has happened in a session's case, which may be nil, after its last approval.
+func StepsSinceApproval(s *command.Session, c *command.Case) []*command.Step {
+	steps := c.GetSteps()
+	return steps[min(len(steps), int(s.Past.GetSteps())):]
+}
+
+// mayReject reports whether a step is a rejecting vote. A secret one counts as such, or its effect would give it away.
+func mayReject(step *command.Step) bool {
+	return step.Action == StepDecide && (step.Secret || step.Outcome == Rejected)
+}
+
 // holdForAlerts returns the status held if one of the customer's own alerts calls for it, and otherwise no status.
 func holdForAlerts(r db.Scanner, first *command.Subject, approvals []approval) (computedStatus, error) {
 	alerts, err := loadAlerts(r, first.Tenant, first.Id)
@@ -231,19 +256,27 @@ func holdingReasonOf(r db.Scanner, first *command.Subject, alert *Alert, approva
 		return hitReason(alert.Match.Category), nil
 	}
 
-	history, err := loadScreeningHistory(r, first.Tenant, LinkedSubjects(r, first.Tenant, first.Id))
+	if isSanctions, err := isOpenSanctionsAlert(r, first.Tenant, first.Id, alert); isSanctions || err != nil {
+		return reasonSanctions, err
+	}
+	return "", nil
+}
+
+// isOpenSanctionsAlert reports whether an alert waits for its judgement, and is about more than a PEP or adverse media.
+func isOpenSanctionsAlert(r db.Scanner, tenant, subject string, alert *Alert) (bool, error) {
+	history, err := loadScreeningHistory(r, tenant, LinkedSubjects(r, tenant, subject))
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	for _, h := range history {
 		if !isAlertRecord(h) || h.List != alert.List || h.Entry != alert.Entry || !slices.Contains(alert.OpenIn, h.Session) {
 			continue
 		}
-		if reason, err := reasonOfAlert(r, first.Tenant, h); isHoldingReason(reason) || err != nil {
-			return reason, err
+		if reason, err := reasonOfAlert(r, tenant, h); isHoldingReason(reason) || err != nil {
+			return err == nil, err
 		}
 	}
-	return "", nil
+	return false, nil
 }
 
 // wasGivenAfter reports whether people have approved the session in view of a judgement.

@@ -15,14 +15,14 @@ import (
 // biometric comparison.
 const DefaultMaxReauthentications = 5
 
-// FaceSession returns the session whose face a person is re-authenticated against. Error: ErrNotFound.
+// FaceSession returns the session whose face a person is re-authenticated against. Error: ErrNotFound, also if they are not clear.
 func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 	from, err := findFaceSession(v, tenant, subject)
-	if err != nil || KeepsRecords(v, tenant) {
+	if err != nil || hasStatuses(v) {
 		return from, err
 	}
 
-	// The state cannot refuse a retired face yet, but no new session gets one.
+	// The state cannot refuse these yet, but no new session gets a retired face, or that of somebody who is not clear.
 	record, err := LoadRecord(v, tenant, subject)
 	if err != nil {
 		return nil, err
@@ -30,38 +30,17 @@ func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 	if e := record.Entry(from.Id); e != nil && !HasFace(e) {
 		return nil, ErrNotFound
 	}
-	return from, nil
+	return from, requireClear(v, tenant, subject)
 }
 
 func findFaceSession(r db.Scanner, tenant, subject string) (*command.Session, error) {
-	if !KeepsRecords(r, tenant) {
-		return findNewestApprovedFace(r, tenant, subject)
+	switch {
+	case hasStatuses(r):
+		return findFaceOnFile(r, tenant, subject, "")
+	case KeepsRecords(r, tenant):
+		return findVouchedFace(r, tenant, subject, "")
 	}
-	return findVouchedFace(r, tenant, subject, "")
-}
-
-// findVouchedFace returns the newest session that has the template of the face on file, and whose approval stands. If only is not
-// empty, no other session counts. Error: ErrNotFound.
-func findVouchedFace(r db.Scanner, tenant, subject, only string) (*command.Session, error) {
-	record, err := LoadRecord(r, tenant, subject)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, e := range record.Faces() {
-		k := table.Key(tenant, e.Session)
-		if (only != "" && e.Session != only) || r.Get(table.Templates, k) == nil {
-			continue
-		}
-		s, err := db.Load[command.Session](r, table.Sessions, k)
-		if err != nil {
-			return nil, db.CorruptRowError(table.Sessions, k, err)
-		}
-		if stands, err := vouchesForFace(r, s); stands || err != nil {
-			return s, err
-		}
-	}
-	return nil, ErrNotFound
+	return findNewestApprovedFace(r, tenant, subject)
 }
 
 // Reauthentications returns how many re-authentications a person has submitted since the last approval or unlock.
@@ -146,16 +125,19 @@ func (a *applier) settleAttempts(s *command.Session) error {
 	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
-// requireApprovedFace refuses the approval of a re-authentication whose face is not on file any more, or has lost its approval.
+// requireApprovedFace refuses the approval of a re-authentication whose face is not on file any more, or whose customer is not clear.
 func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 	if !IsReauthentication(s) {
 		return nil
 	}
 
 	var from *command.Session
-	if KeepsRecords(a, s.Tenant) {
+	switch {
+	case hasStatuses(a):
+		from, err = findFaceOnFile(a, s.Tenant, s.Subject, s.FaceSession)
+	case KeepsRecords(a, s.Tenant):
 		from, err = findVouchedFace(a, s.Tenant, s.Subject, s.FaceSession)
-	} else {
+	default:
 		from, err = findApprovedFace(a, s)
 	}
 	if errors.Is(err, ErrNotFound) {
@@ -192,6 +174,8 @@ func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) err
 	switch {
 	case err != nil:
 		return err
+	case IsAccountReport(s) && p.SameAs == "": // it accepts nobody
+		return nil
 	case !IsReauthentication(s):
 		return a.requireScreening(p.Screened)
 	case p.SameAs != "":

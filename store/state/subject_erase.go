@@ -87,6 +87,7 @@ func (a *applier) EraseSubjectData(u *command.Subject) error {
 	u.Notes, u.Due, u.ConsentWithdrawnNs, u.ConsentWithdrawnThrough = nil, nil, 0, ""
 	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
 	u.OtherReferences = nil
+	u.Status = ""
 	if err := a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}

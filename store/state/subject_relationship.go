@@ -28,12 +28,16 @@ func (a *applier) SetRelationship(p *command.SetRelationship) error {
 			return err
 		}
 	}
+	isRepeated := u.Relationship == p.Relationship
 	u.Relationship, u.RelationshipNs = p.Relationship, p.SinceNs
 	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
 	if p.Relationship == RelationshipActive {
-		return nil
+		return a.reportAccount(u, p, isRepeated)
+	}
+	if err := a.closeAccountReports(u); err != nil {
+		return err
 	}
 	if !a.LegacyDefects {
 		return a.rescheduleDeletions(u)

@@ -108,6 +108,9 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if !rule.IsLegacy(a, sinceRecords) {
 		a.Put(table.Meta, table.RecordingKey(t.Id), nil)
 	}
+	if hasStatuses(a) {
+		a.Put(table.Meta, table.StatusesKey(t.Id), nil)
+	}
 	if err := a.CreateClient(t.Id, admin); err != nil {
 		return err
 	}

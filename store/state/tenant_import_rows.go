@@ -98,7 +98,7 @@ func StaysBehind(t table.Table, k []byte) bool {
 		kind := table.FirstPart(k[min(8, len(k)):])
 		return kind == deadlineLogin || kind == deadlineBackoff
 	case table.Meta:
-		moving := [][]byte{table.Key(table.MetaDecided, ""), table.FullRescreeningKey(""), table.FilingKey(""), table.RecordingKey("")}
+		moving := [][]byte{table.Key(table.MetaDecided, ""), table.FullRescreeningKey(""), table.FilingKey(""), table.RecordingKey(""), table.StatusesKey("")}
 		return !slices.ContainsFunc(moving, func(prefix []byte) bool { return bytes.HasPrefix(k, prefix) })
 	}
 	return false

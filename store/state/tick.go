@@ -52,6 +52,7 @@ func tickStages() []tickStage {
 		{"markers", (*applier).dropStaleParkMarkers, nil},
 		{"proposals", (*applier).dropLapsedProposals, nil},
 		{"statistics", (*applier).pruneStatistics, nil},
+		{"statuses", (*applier).migrateStatuses, func(v *View, _ int64) bool { return tenantToMigrate(v) != "" }},
 		{"anchors", (*applier).anchorLogs, nil},
 	}
 }

@@ -30,6 +30,7 @@ const (
 
 	// A webhook gets these only if it names them.
 	EventRectified        = "session.rectified" // a reviewer has entered or corrected the identity
+	EventStatusChanged    = "subject.status_changed"
 	EventUnlinked         = "subject.unlinked"
 	EventConsentWithdrawn = "subject.consent_withdrawn"
 	EventDue              = "subject.due" // a periodic review, or the expiry of a document
@@ -37,7 +38,7 @@ const (
 
 // WebhookEventTypes returns all webhook event types.
 func WebhookEventTypes() []string {
-	return append(DefaultEventTypes(), EventRectified, EventUnlinked, EventConsentWithdrawn, EventDue)
+	return append(DefaultEventTypes(), EventRectified, EventUnlinked, EventConsentWithdrawn, EventDue, EventStatusChanged)
 }
 
 // DefaultEventTypes returns the event types of a webhook that names none. The list is closed, because a receiver may
@@ -134,6 +135,9 @@ func (a *applier) notifyOfSubject(subject, what string, due []byte) error {
 }
 
 func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind string) error {
+	if a.isQuiet {
+		return nil
+	}
 	return outbox.Enqueue(&a.Context, tenant, n, func(w *command.Webhook) bool { return receives(a, w, n.Type, kind) })
 }
 

@@ -148,6 +148,7 @@ func Routes() []Route {
 		{"searchFaces", "POST", "/v1/faces/search", []Role{Reviewer, Compliance}, "face.search", 0},
 		{"readDocument", "POST", "/v1/documents/read", []Role{Operator}, "document.read", 0},
 		{"searchSubjects", "POST", "/v1/subject-searches", []Role{Compliance, Reviewer}, "access.names", WhileSuspended},
+		{"getCustomerStatus", "POST", "/v1/customer-status", []Role{Operator, Compliance}, "access.subject", WhileSuspended},
 		{"getSubject", "GET", "/v1/subjects/{subject}", []Role{Compliance, Reviewer}, "access.subject", WhileSuspended},
 		{"eraseSubject", "DELETE", "/v1/subjects/{subject}", []Role{Compliance}, "subject.erase.restrict", WhileSuspended | WhileLocked},
 		{"listCustomers", "GET", "/v1/customers", []Role{Reviewer, Compliance}, "access.names", WhileSuspended},

@@ -25,21 +25,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// Statuses of a customer.
-const (
-	Verified    = standing.Verified
-	UnderReview = standing.UnderReview
-	Monitored   = standing.Monitored
-	Rejected    = standing.Rejected
-	Former      = standing.Former
-	Unverified  = standing.Unverified
-)
-
-// Statuses returns all statuses of a customer.
-func Statuses() []string {
-	return []string{Verified, UnderReview, Monitored, Rejected, Former, Unverified}
-}
-
 // Record is what the bank knows of a person today, across all their subjects and sessions. It adds their
 // cases, findings and rating to the record of who they are.
 type Record struct {
@@ -135,12 +120,13 @@ func (r *Record) readStanding(v *state.View) error {
 	})
 	r.PEP = judged.IsPEP()
 	r.TrueMatch = slices.ContainsFunc(judged.TrueMatches(), func(j state.Judged) bool { return j.Category != state.CategoryPEP })
-	r.Status = r.Standing.Status
+	r.Status = WordFor(r.Standing)
 	for _, x := range r.Standing.Sessions {
 		if state.IsReauthentication(x) {
 			continue
 		}
-		if x.State == state.Approved && state.VerifiesPerson(x) {
+		isSpared := r.Status == Verified && state.IsHeldCustomer(x) && !isRejection(x) // its case holds nobody
+		if (x.State == state.Approved || isSpared) && state.VerifiesPerson(x) {
 			r.onboarded = timeOf(x.SubmittedNs)
 			r.verified = cmp.Or(r.verified, r.onboarded)
 		}

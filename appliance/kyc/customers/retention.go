@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -173,7 +174,10 @@ func (s *Retention) SetRelationship(ctx context.Context, c access.Caller, subjec
 	e := proposal.Event(c, audit.SubjectRelationship, "subject", subject)
 	e.Subject, e.Reason = subject, is
 	e.Facts = map[string]string{"since": since.UTC().Format(time.DateOnly)}
-	_, err := s.store.Propose(ctx, c, command.Type_SET_RELATIONSHIP,
-		&command.SetRelationship{Subject: subject, Relationship: is, SinceNs: since.UnixNano()}, nil, e)
+	p := &command.SetRelationship{Subject: subject, Relationship: is, SinceNs: since.UnixNano()}
+	if is == state.RelationshipActive {
+		p.Report = s.store.NewID(id.Session)
+	}
+	_, err := s.store.Propose(ctx, c, command.Type_SET_RELATIONSHIP, p, nil, e)
 	return since, err
 }

@@ -97,8 +97,7 @@ func (r *Record) rate(by *ruleset.Risk) (string, Rating) {
 // schedule sets the rating and the date of the next review.
 func (r *Record) schedule(periods []policy.RiskPeriod) {
 	r.Risk, r.Rating = r.rate(periods[len(periods)-1].Risk)
-	monitored := slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool { return x.State == state.Monitored })
-	if r.onboarded.IsZero() && !monitored || r.first.Relationship == state.RelationshipEnded {
+	if r.Status != Verified && r.Status != Monitored {
 		return
 	}
 	for i, p := range periods {

@@ -26,6 +26,7 @@ func period(t *testing.T, since time.Time, section string) policy.RiskPeriod {
 
 func verifiedIn(year, n int) *Record {
 	r := &Record{Standing: &standing.Standing{}, first: &command.Subject{}, onboarded: day(year), verified: day(year)}
+	r.Status = Verified
 	r.Subject = fmt.Sprint("sub_", n)
 	return r
 }

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/subjectref"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
 )
 
@@ -25,10 +26,9 @@ type Matches struct {
 // Match is a customer whom a search has found.
 type Match struct {
 	records.Label
-	// State and Kind are those of the newest session that is no re-authentication, or empty if there is none.
-	State, Kind string
-	Imported    bool // that session is an imported record
-	CreatedNs   int64
+	Status    string // one of Statuses
+	Imported  bool   // an import has brought the person
+	CreatedNs int64
 }
 
 // Search finds customers by name, date of birth, document number, reference, metadata or ID. It records the access in
@@ -60,18 +60,16 @@ func (s *Service) Search(ctx context.Context, c access.Caller, text string) (*Ma
 				out.Total--
 				continue
 			}
-			m := Match{Label: l, CreatedNs: row.CreatedNs}
-			for _, session := range slices.Backward(v.SubjectSessionIDs(c.Tenant, subject, maxSessionsShown)) {
-				newest, err := v.Session(c.Tenant, session)
-				if err != nil {
-					return err
-				}
-				if !state.IsReauthentication(newest) {
-					m.State, m.Kind, m.Imported = state.ShownState(newest), newest.Kind, state.IsImported(newest)
-					break
-				}
+			person, err := standing.Of(v, c.Tenant, subject)
+			if err != nil {
+				return err
 			}
-			out.Customers = append(out.Customers, m)
+			out.Customers = append(out.Customers, Match{
+				Label:     l,
+				Status:    WordFor(person),
+				Imported:  slices.ContainsFunc(person.Sessions, state.IsImported),
+				CreatedNs: row.CreatedNs,
+			})
 		}
 		return nil
 	})

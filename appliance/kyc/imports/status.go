@@ -40,7 +40,7 @@ func (a *attempt) noteStatus(v *state.View) error {
 
 	isVerified := slices.ContainsFunc(p.Sessions, func(x *command.Session) bool { return state.IsOnFile(x) && state.VerifiesPerson(x) })
 	switch record := a.found.Record(); {
-	case p.Status == standing.Former:
+	case p.Status == state.StatusEnded || p.HasEnded:
 	case isVerified:
 		a.out.Notes = append(a.out.Notes, "the person was verified here, and stays a customer; 'gatehouse subject relationship' ends that")
 	case a.row.isApplication() && a.row.Status != state.ImportedFraud && record != nil && record.MonitoringEndedNs == 0:

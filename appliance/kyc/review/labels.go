@@ -162,6 +162,8 @@ func ShortReason(code string) string {
 		return "Screening incomplete"
 	case state.ReasonDoubted:
 		return "Opened by compliance"
+	case state.ReasonAccount:
+		return "Account without an approval"
 	case state.ReasonCorrection:
 		return "Correction"
 	case state.ReasonAppealed:

@@ -36,10 +36,12 @@ func (s *Service) addCustomer(c *Case) error {
 		return err
 	}
 	identities, err := s.store.MonitoredIdentities(u, c.Tenant, c.Session)
-	if err != nil || len(identities) == 0 {
+	if err != nil {
 		return err
 	}
-	c.Customer = records.NewCustomer(identities)
+	if len(identities) > 0 { // the report of an account names nobody
+		c.Customer = records.NewCustomer(identities)
+	}
 	c.Reference, err = records.OpenReference(u, subject)
 	return err
 }

@@ -34,7 +34,7 @@ func (s *Service) NeedsName(c *command.Case) (needed bool, err error) {
 		if _, err := v.Identity(c.Tenant, c.Session); !errors.Is(err, state.ErrNotFound) {
 			return err
 		}
-		if row, err := v.Session(c.Tenant, c.Session); err == nil && state.IsReauthentication(row) {
+		if row, err := v.Session(c.Tenant, c.Session); err == nil && (state.IsReauthentication(row) || state.IsAccountReport(row)) {
 			return nil
 		}
 		lists, err := v.Lists(c.Tenant)
@@ -57,8 +57,8 @@ func (s *Service) CheckCleared(ctx context.Context, tenant, session string) (*co
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	// The state machine refuses or replays the approval of a session that is not in review.
-	if row, err := s.store.Session(tenant, session); err != nil || row.State != state.InReview {
+	// The state machine refuses or replays the approval of a session that is not in review. That of a report accepts nobody.
+	if row, err := s.store.Session(tenant, session); err != nil || row.State != state.InReview || state.IsAccountReport(row) {
 		return nil, err
 	}
 	r, err := s.ScreeningResult(ctx, tenant, session)

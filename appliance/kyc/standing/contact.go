@@ -45,7 +45,7 @@ func (c contact) isDuplicate() bool {
 // so that each of their visits does not send a look-alike to review again.
 func (c contact) key() string {
 	if c.isApproval() {
-		return fmt.Sprintf("contact/%s/%t", c.Subject, c.of.hasEnded)
+		return fmt.Sprintf("contact/%s/%t", c.Subject, c.of.HasEnded)
 	}
 	return fmt.Sprintf("contact/%s/%s/%d", c.Id, c.Outcome, c.FinishedNs)
 }
@@ -121,7 +121,7 @@ func (s *Service) isHarmless(ctx context.Context, r *Assessment, c contact) (boo
 		return true, nil
 	case c.isApproval() && state.ImportedStatus(c.Session) == "":
 		isCustomer, err := s.isThisCustomer(r, c)
-		return isCustomer && !c.of.hasEnded, err
+		return isCustomer && !c.of.HasEnded, err
 	case state.IsMonitoring(c.Session) && !state.IsApplication(c.Session): // a file that has ended
 		return c.shares(ByReference) && c.State != state.Rejected && c.of.IsCustomer(), nil
 	}
@@ -153,7 +153,7 @@ func objectionToContact(c contact) Objection {
 		o.Text = "a print or a screen was shown under this reference in session " + c.Id + ", which is not decided yet"
 	case state.IsApplication(c.Session):
 		o.Text = "the bank's archive has an application with this " + shared
-	case c.isApproval() && !c.of.hasEnded && state.ImportedStatus(c.Session) == "":
+	case c.isApproval() && !c.of.HasEnded && state.ImportedStatus(c.Session) == "":
 		o.Text = "another customer has this " + shared
 	case c.isApproval() || c.State == state.Unmonitored:
 		o.Text = "a former customer has this " + shared

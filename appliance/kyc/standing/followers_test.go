@@ -53,6 +53,8 @@ func TestImportedCustomersAlertApprovesNeitherOfTwoFaces(t *testing.T) {
 
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	approveByTwo(t, b, own, "confirmed")
+	sessions := record(t, b, own).Standing.Sessions
+	b.Approve(b.Officer, &session.Session{Session: sessions[len(sessions)-1]}, "confirmed") // the row had no face to tell the forger from
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 }
 
@@ -65,7 +67,7 @@ func TestForgedDocumentCheckKeepsItsReasonBesideAnAlert(t *testing.T) {
 	assert.Contains(t, forged.Reasons, standing.ReasonOtherFace, "the reasons of the forgery")
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	assert.Equal(t, state.CaseOpen, b.Case(own).State, "the customer's own case")
-	assert.Equal(t, standing.UnderReview, record(t, b, own).Standing.Status, "the customer's status")
+	assert.Equal(t, state.StatusClear, record(t, b, own).Standing.Status, "the status of a customer with only a PEP alert")
 }
 
 func TestRejectingAStrangerAsListedSparesTheCustomersOwnAlert(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/standing"
@@ -166,7 +167,7 @@ func describeStanding(t *testing.T, b *banktest.Bank, sessions []string) string 
 }
 
 func describePerson(out io.Writer, p *standing.Standing) {
-	fmt.Fprintf(out, "  the person is %s, with a risk of at least %s\n", p.Status, p.MinRisk)
+	fmt.Fprintf(out, "  the person is %s, with a risk of at least %s\n", customers.WordFor(p), p.MinRisk)
 	for _, f := range p.Findings {
 		fmt.Fprintf(out, "  finding %s from %s, confirmed: %t\n", f.Kind, f.Source, f.Confirmed)
 	}

@@ -186,11 +186,11 @@ func TestStatusIsThatOfThePersonOnRecord(t *testing.T) {
 	b := banktest.New(t)
 	first := b.Onboard("K-1", impostor)
 	second := b.Onboard("K-1", emeka)
-	assert.Equal(t, standing.Verified, record(t, b, first).Standing.Status, "status while another face is in review")
+	assert.Equal(t, state.StatusClear, record(t, b, first).Standing.Status, "status while another face is in review")
 
 	displace(t, b, second, "", "")
 	revoke(b, second, state.ReasonNotValid)
-	assert.Equal(t, standing.Rejected, record(t, b, first).Standing.Status, "status with only the approval of a retired face")
+	assert.Equal(t, state.StatusEnded, record(t, b, first).Standing.Status, "status with only the approval of a retired face")
 }
 
 func TestRejectedStrangerLeavesTheCustomersStatus(t *testing.T) {

@@ -137,14 +137,12 @@ func TestTrueMatchOfAPEPStopsReauthenticationUntilItIsAccepted(t *testing.T) {
 	assert.Equal(t, state.Approved, b.State(first), "state after the correction")
 }
 
-func TestOtherAlertsStopReauthentication(t *testing.T) {
-	for _, category := range []string{"sanctions", "adverse_media"} {
-		b := banktest.New(t)
-		s := b.Onboard("K-1", emeka)
-		b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("w-1", emeka, category))
-		assert.False(t, passes(b, "K-1", emeka), "whether an alert of the category %s lets the customer pass", category)
+func TestSanctionsAlertStopsReauthentication(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("w-1", emeka, "sanctions"))
+	assert.False(t, passes(b, "K-1", emeka), "whether the customer re-authenticates")
 
-		b.Judge(b.Officer, s, "w-1", "false_positive")
-		assert.False(t, passes(b, "K-1", emeka), "whether its judgement does, before the decision")
-	}
+	b.Judge(b.Officer, s, "w-1", "false_positive")
+	assert.False(t, passes(b, "K-1", emeka), "whether its judgement does, before the decision")
 }

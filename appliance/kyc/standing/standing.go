@@ -17,19 +17,10 @@ import (
 	"gatehouse/store/state"
 )
 
-// Statuses of a customer.
-const (
-	Verified    = "verified"
-	UnderReview = "review"
-	Monitored   = "monitored" // from the bank's file
-	Rejected    = "rejected"
-	Former      = "former"
-	Unverified  = "unverified"
-)
-
 // Standing is what the bank knows of a person, under all their subjects. It is derived, and needs no key.
 type Standing struct {
-	Status   string
+	Status   string // as state.View.CustomerStatus returns it
+	HasEnded bool   // the bank has ended the relationship
 	Subjects []string
 	Sessions []*command.Session // the newest first
 	// Record says who the person is. OnFile holds the sessions of its entries that still do, the face on file first.
@@ -47,7 +38,6 @@ type Standing struct {
 	weighed              map[string]bool // the keys in Past.weighed
 	dismissed            []string        // the sessions whose finding staff have dismissed
 	hasReference         bool
-	hasEnded             bool // the bank has ended the relationship
 	onlyStrangersAlerted bool // so no judgement under the reference is about the customer
 }
 
@@ -73,10 +63,12 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	if p.Record, err = v.Record(tenant, subject); err != nil {
 		return nil, err
 	}
+	if p.Status, err = v.CustomerStatus(tenant, first.Id); err != nil {
+		return nil, err
+	}
 	p.findOnFile()
-	p.Status = p.status(first)
 	p.hasReference = len(u.Reference) > 0 || len(first.Reference) > 0
-	p.hasEnded = first.Relationship == state.RelationshipEnded
+	p.HasEnded = first.Relationship == state.RelationshipEnded
 	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil
 	}
@@ -112,36 +104,6 @@ func (p *Standing) knowsLookAlike(subject string) bool {
 	return slices.ContainsFunc(p.Record.Entries, func(e *command.PersonEntry) bool { return state.IsLive(e) && slices.Contains(e.LookAlikes, subject) })
 }
 
-// status returns the customer's status. first is the subject that has the relationship.
-func (p *Standing) status(first *command.Subject) string {
-	has := map[string]bool{Unverified: true, Former: first.Relationship == state.RelationshipEnded}
-	for _, x := range p.Sessions {
-		switch {
-		case state.IsReauthentication(x):
-		case isUndecided(x) && state.IsStranger(x) && p.faceOnFile() != nil: // its case is not the customer's
-		case x.State == state.Rejected && state.IsStranger(x) && len(p.OnFile) > 0: // nor is its rejection
-		case isUndecided(x):
-			has[UnderReview] = true
-		case x.State == state.Rejected, state.ImportedStatus(x) == state.ImportedRejected, state.ImportedStatus(x) == state.ImportedFraud:
-			has[Rejected] = true
-		case x.State == state.Monitored && (state.ImportedStatus(x) == "" || first.Relationship == state.RelationshipActive):
-			has[Monitored] = true
-		case x.State == state.Approved && state.VerifiesPerson(x):
-			has[Verified] = has[Verified] || p.Record.Entry(x.Id).GetReplacedAs() == ""
-		}
-	}
-	order := []string{UnderReview, Former, Verified, Monitored, Rejected, Unverified}
-	status := order[slices.IndexFunc(order, func(status string) bool { return has[status] })]
-	newest := slices.IndexFunc(p.Sessions, func(x *command.Session) bool { return !state.IsApplication(x) })
-	if status != Unverified || newest < 0 {
-		return status
-	}
-	if x := p.Sessions[newest]; (x.State == state.Unmonitored && x.AlertsOf == "") || state.ImportedStatus(x) == state.ImportedFormer {
-		return Former
-	}
-	return status
-}
-
 func isUndecided(x *command.Session) bool { return x.State == state.InReview || state.AwaitsRetake(x) }
 
 // session returns one of the person's sessions, or nil.
@@ -152,9 +114,10 @@ func (p *Standing) session(id string) *command.Session {
 	return nil
 }
 
-// IsCustomer reports whether the bank has accepted the person, and still has a relationship with them.
+// IsCustomer reports whether the bank has accepted the person, and still has a relationship with them. A hold does not end that, nor
+// does it bring an ended one back.
 func (p *Standing) IsCustomer() bool {
-	return !p.hasEnded && slices.ContainsFunc(p.OnFile, func(x *command.Session) bool { return state.IsCleared(x) || isUndecided(x) })
+	return p.Status == state.StatusClear || (p.Status == state.StatusHeld && !p.HasEnded)
 }
 
 // LosesFinding reports whether a confirmed finding would be lost with the person's data.

@@ -32,6 +32,7 @@ type messageData struct {
 	Trial     bool   `json:"trial,omitempty"`
 	Detached  bool   `json:"detached,omitempty"` // the session is erased, but its person is not
 	Subject   string `json:"subject,omitempty"`  // instead of a session
+	Status    string `json:"status,omitempty"`   // of that subject
 	personalData
 	// Assurance is set if a decision rests on anything other than pictures of the document and an uploaded selfie.
 	Assurance assurance `json:"assurance,omitzero"`
@@ -77,14 +78,18 @@ func assuranceOf(n *command.Notice) assurance {
 }
 
 func encodeMessage(of *command.Tenant, trial bool, n *command.Notice, p personalData) ([]byte, error) {
-	kind := n.Kind
-	if n.Session != "" { // the state leaves out the usual kind
-		kind = cmp.Or(kind, state.KindIdentity)
+	var kind, sessionState, status string
+	if n.Session != "" {
+		kind = cmp.Or(n.Kind, state.KindIdentity) // the state leaves out the usual kind
+		sessionState = n.State
+	} else {
+		status = n.State
 	}
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
 		messageData{
 			Session:      n.Session,
-			State:        n.State,
+			State:        sessionState,
+			Status:       status,
 			Kind:         kind,
 			Cancelled:    n.Cancelled,
 			Outcome:      n.Outcome,

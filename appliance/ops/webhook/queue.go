@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
 	"errors"
@@ -129,12 +130,13 @@ func (l *endpointQueue) loadOutbox() error {
 		for _, n := range rows {
 			l.next = n.Number + 1
 			w := pendingEvent{number: n.Number, since: time.Unix(0, n.SinceNs)}
-			if a := l.sessions[n.Session]; a != nil {
+			about := cmp.Or(n.Session, n.Subject) // one customer's event that fails must not delay the status of the others
+			if a := l.sessions[about]; a != nil {
 				a.notices = append(a.notices, w)
 				continue
 			}
-			a := &sessionQueue{session: n.Session, notices: []pendingEvent{w}, at: l.Now()}
-			l.sessions[n.Session] = a
+			a := &sessionQueue{session: about, notices: []pendingEvent{w}, at: l.Now()}
+			l.sessions[about] = a
 			heap.Push(&l.due, a)
 		}
 		if len(rows) < outboxPageSize {

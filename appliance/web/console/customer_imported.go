@@ -18,6 +18,9 @@ func importedStatus() ui.Status { return ui.Status{Text: "Imported", Tone: "info
 
 // applicationStatus takes the place of "No longer monitored" for an imported application.
 func applicationStatus(s *command.Session) ui.Status {
+	if state.IsAccountReport(s) {
+		return ui.Status{Text: "Account cleared up", Icon: "archive"}
+	}
 	status := importedStatus()
 	status.Text += ": " + cmp.Or(wording.ImportedStatus(state.ImportedStatus(s)), "undone")
 	return status

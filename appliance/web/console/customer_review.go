@@ -43,6 +43,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	}
 	p.Identity = append(p.Identity, signedFacts(r.Signed)...)
 	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
+	p.Status = p.Record.Status
 	p.Ratings, p.Lives = v.ratingOptions(r), linkLives("86400")
 	p.Timeline, p.Imported = slices.Concat(p.Timeline, v.noteEntries(r), importEntries(r.Imports)), importFacts(r.Imports)
 	if p.Identities, err = v.identities(r); err != nil {

@@ -25,6 +25,8 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 	case s.AlertsOf != "":
 		status := ui.Status{Text: "Findings taken over from another customer’s reference", Tone: "info", Icon: "list"}
 		return []ui.TimelineEntry{{Status: status, At: row.At, Session: s.AlertsOf}}
+	case state.IsAccountReport(s.Session):
+		e = ui.TimelineEntry{Status: ui.Status{Text: "Account reported without an approval", Tone: "warn", Icon: "flag"}, At: row.At, Session: s.Id}
 	case state.IsApplication(s.Session):
 		e = ui.TimelineEntry{Status: ui.Status{Text: "Application from the bank’s archive", Icon: "file"}, At: row.At, Session: s.Id}
 	case state.IsMonitoring(s.Session):

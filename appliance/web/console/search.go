@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/id"
-	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -60,8 +60,8 @@ func (v *requestContext) findCustomers(p *ui.Search) error {
 	}
 	p.Found = &ui.Found{Total: m.Total, Building: m.Building, Indexed: m.Indexed, Unreadable: m.Unreadable}
 	for _, c := range m.Customers {
-		status := kindStatus(c.Kind, c.State)
-		if c.Imported && c.State == state.Monitored {
+		status := customerStatus(c.Status)
+		if c.Imported && c.Status == customers.Monitored {
 			status = importedStatus()
 		}
 		p.Found.Customers = append(p.Found.Customers,

@@ -61,7 +61,7 @@ func kindOutcome(s *session.Session) string {
 	case state.ShownState(s.Session) == state.Cancelled:
 		return "The session was cancelled. Its pictures are deleted after a day."
 	case s.State == state.Failed && s.Failure == string(state.NoFaceOnFile):
-		return "The customer has no approved face on file any more. Start a full verification."
+		return "The customer cannot be re-authenticated at present: refer to the back office."
 	}
 	return map[[2]string]string{
 		{state.KindReauthentication, state.Approved}: "The person is the customer on file.",

@@ -59,7 +59,7 @@ func newBank(t *testing.T) *bank {
 	}))
 	t.Cleanup(receiver.Close)
 	home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]any{"url": receiver.URL, "with_subject_ref": true,
-		"additional_events": []string{"session.rectified", "subject.unlinked", "subject.consent_withdrawn", "subject.due"}})).Want(t, 201)
+		"additional_events": []string{"session.rectified", "subject.unlinked", "subject.consent_withdrawn", "subject.due", "subject.status_changed"}})).Want(t, 201)
 	return b
 }
 
@@ -305,6 +305,8 @@ func TestAttachmentsAndConsent(t *testing.T) {
 
 	b.post(b.teller, "/v1/subjects/"+s.Subject+"/consent-withdrawal").Want(t, 200)
 	b.awaitEvent("type", "subject.consent_withdrawn", "subject", s.Subject)
+	b.awaitEvent("type", "subject.status_changed", "subject_ref", "K-1", "status", "clear")
+	assert.JSONEq(t, `{"status":"clear"}`, string(b.post(b.teller, "/v1/customer-status", "subject_ref", "K-1").Want(t, 200).Body), "the status")
 	b.post(b.teller, "/v1/subjects/sub_none/consent-withdrawal").Want(t, 404)
 	b.officer.Do(t, "DELETE", "/v1/subjects/"+s.Subject+"?reason=legal", nil).Want(t, 200)
 	b.officer.Do(t, "GET", path+"/attachments/"+funds, nil, forCompliance).Want(t, 410)

@@ -1318,6 +1318,20 @@ func (o operations) SearchSubjects(w http.ResponseWriter, req *http.Request, par
 	})
 }
 
+func (o operations) GetCustomerStatus(w http.ResponseWriter, req *http.Request, params api.GetCustomerStatusParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		var in api.CustomerStatusQuery
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		out, err := o.s.getCustomerStatus(r, in)
+		return respond[api.CustomerStatus](r, out, err)
+	})
+}
+
 func (o operations) GetSubject(w http.ResponseWriter, req *http.Request, subject string, params api.GetSubjectParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		if err := checkPurpose(&params.Purpose); err != nil {

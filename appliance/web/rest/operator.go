@@ -29,6 +29,7 @@ func operatorFields() map[string]string {
 		"Detachment":      "session step",
 		"SubjectChange":   "subject",
 		"Relationship":    "state since",
+		"CustomerStatus":  "status", // only for a key without a branch
 		"Attachment":      "id session name media_type bytes added_at added_by",
 
 		// Decisions and results. Package session chooses the signals, reasons and votes.

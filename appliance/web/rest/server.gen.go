@@ -242,6 +242,9 @@ type ServerInterface interface {
 	// ImportCustomer Import one existing customer, or try that
 	// (PUT /v1/customer-imports/rows)
 	ImportCustomer(w http.ResponseWriter, r *http.Request)
+	// GetCustomerStatus Ask for a customer's status by your reference
+	// (POST /v1/customer-status)
+	GetCustomerStatus(w http.ResponseWriter, r *http.Request, params GetCustomerStatusParams)
 	// ListCustomers List customers
 	// (GET /v1/customers)
 	ListCustomers(w http.ResponseWriter, r *http.Request, params ListCustomersParams)
@@ -3276,6 +3279,51 @@ func (siw *ServerInterfaceWrapper) ImportCustomer(w http.ResponseWriter, r *http
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ImportCustomer(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetCustomerStatus operation middleware
+func (siw *ServerInterfaceWrapper) GetCustomerStatus(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetCustomerStatusParams
+
+	headers := r.Header
+
+	// ------------- Required header parameter "Purpose" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Purpose")]; found {
+		var Purpose PurposeHeader
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Purpose", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Purpose", valueList[0], &Purpose, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Purpose", Err: err})
+			return
+		}
+
+		params.Purpose = Purpose
+
+	} else {
+		err := fmt.Errorf("Header parameter Purpose is required, but not found")
+		siw.ErrorHandlerFunc(w, r, &RequiredHeaderError{ParamName: "Purpose", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetCustomerStatus(w, r, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9806,6 +9854,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customer-imports", wrapper.ListCustomerImports)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/customer-imports", wrapper.ChangeCustomerImport)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/customer-imports/rows", wrapper.ImportCustomer)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/customer-status", wrapper.GetCustomerStatus)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customers", wrapper.ListCustomers)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customers/csv", wrapper.ExportCustomers)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/docs", wrapper.GetDocumentation)

@@ -133,6 +133,14 @@ func (s *Server) searchSubjects(r *request, in api.SubjectQuery) (*api.SubjectMa
 	return &out, nil
 }
 
+func (s *Server) getCustomerStatus(r *request, in api.CustomerStatusQuery) (*api.CustomerStatus, error) {
+	status, err := s.Subjects.Status(r.ctx, r.who, in.SubjectRef)
+	if err != nil {
+		return nil, err
+	}
+	return &api.CustomerStatus{Status: status}, nil
+}
+
 func (s *Server) getScreeningHistory(r *request, id string) (*api.ScreeningHistory, error) {
 	h, err := s.Reviews.History(r.ctx, r.who, id)
 	if err != nil {

@@ -27,6 +27,7 @@ func isRolledBack(metaKey []byte) bool {
 	return bytes.HasPrefix(metaKey, table.RecomputationKey("")) || bytes.HasPrefix(metaKey, table.TrialKey("")) ||
 		bytes.HasPrefix(metaKey, table.FullRescreeningKey("")) ||
 		bytes.HasPrefix(metaKey, table.FilingKey("")) || bytes.HasPrefix(metaKey, table.RecordingKey("")) ||
+		bytes.HasPrefix(metaKey, table.StatusesKey("")) ||
 		slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
 }
 
@@ -98,6 +99,7 @@ func (m *merger) merge(newest *merger) error {
 		m.mergeHolds, m.mergeSubjects, m.mergeRetiredFaces, m.mergeErasures, m.mergeOpenings,
 		m.repeatUndoneImports, m.dropProposals, m.reportPictures, m.reportLostRows,
 		func() error { return m.repeatTimeReset(restoredTime) },
+		m.settleStatuses,
 	} {
 		if err := do(); err != nil {
 			return m.file.Fail(err)

@@ -50,6 +50,21 @@ func (m *merger) mergeSubjects() error {
 	})
 }
 
+// settleStatuses gives each customer the status that the merged rows call for, and tells the bank where that is not the newest.
+func (m *merger) settleStatuses() error {
+	return m.eachRestoredRow(table.Subjects, func(k, v []byte) error {
+		u, err := db.DecodeRow[command.Subject](table.Subjects, k, v)
+		if err != nil || u.Person != "" {
+			return err
+		}
+		a := m.newEdit(u.Tenant)
+		if err := a.SettleStatus(u, m.newestRows); err != nil || a.WriteCount() == 0 {
+			return err
+		}
+		return m.flush(a)
+	})
+}
+
 // subjectFields returns the fields of a subject that declare the given rule in command.proto.
 func subjectFields(rule command.OnRestore) (names []protoreflect.Name) {
 	fields := new(command.Subject).ProtoReflect().Descriptor().Fields()

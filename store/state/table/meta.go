@@ -92,6 +92,10 @@ func FullRescreeningKey(tenant string) []byte { return Key("rescreening", tenant
 // once all are.
 func FilingKey(tenant string) []byte { return Key("filed", tenant) }
 
+// StatusesKey returns the key in Meta of the last subject that a tenant's migration to statuses has passed. Its value is empty
+// once all have theirs.
+func StatusesKey(tenant string) []byte { return Key("statuses", tenant) }
+
 // RecordingKey returns the key in Meta of the last subject that a tenant's migration to records has passed. Its value is empty
 // once all have their records.
 func RecordingKey(tenant string) []byte { return Key("recorded", tenant) }

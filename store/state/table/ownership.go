@@ -56,7 +56,10 @@ func RowTenant(t Table, k, v []byte) string {
 // tenantMetaPrefixes returns the prefixes of the keys in meta that go on with a tenant. The markers of parked tasks are
 // not among them: they lapse with the rows that they name.
 func tenantMetaPrefixes() [][]byte {
-	return [][]byte{Key(MetaDecided, ""), RecomputationKey(""), RemovalsPrunedKey(""), FullRescreeningKey(""), TrialKey(""), FilingKey(""), RecordingKey("")}
+	return [][]byte{
+		Key(MetaDecided, ""), RecomputationKey(""), RemovalsPrunedKey(""), FullRescreeningKey(""), TrialKey(""),
+		FilingKey(""), RecordingKey(""), StatusesKey(""),
+	}
 }
 
 // MetaKeyTenant returns the tenant that a key in Meta names, or "".

@@ -100,14 +100,15 @@ func (d *Directory) Search(ctx context.Context, tenant, text string, limit int) 
 	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) { return x.search(q, limit) })
 }
 
-// SearchAmong returns all of the given subjects that match text, in no order.
+// SearchAmong returns all of the given subjects that match text, in no order. It also knows the strangers who have used their
+// references.
 func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, subjects []string) (Result, error) {
 	among := make(map[string]bool, len(subjects))
 	for _, s := range subjects {
 		among[s] = true
 	}
 	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) {
-		found := x.searchAmong(q, among)
+		found := x.searchAmong(q.withStrangers(), among)
 		return found, len(found)
 	})
 }

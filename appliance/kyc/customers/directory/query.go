@@ -28,6 +28,20 @@ func (t *term) addPrefix(word string) {
 	t.prefixes = append(t.prefixes, []byte(" "+word))
 }
 
+// withStrangers returns a query that also matches the words of strangers.
+func (q query) withStrangers() (wider query) {
+	both := func(spellings [][]byte) (all [][]byte) {
+		for _, s := range spellings {
+			all = append(all, s, append([]byte(" "+strangerMark), s[1:]...))
+		}
+		return all
+	}
+	for _, t := range q {
+		wider = append(wider, term{both(t.whole), both(t.prefixes)})
+	}
+	return wider
+}
+
 // match reports whether the words of a line match q, and how many terms match only as a prefix.
 func (q query) match(line []byte) (partial int, ok bool) {
 	for _, t := range q {

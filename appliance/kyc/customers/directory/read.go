@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -57,9 +58,25 @@ func readWords(store *records.Store, tenant, subject string) (w words, person st
 	}))
 	for _, session := range sessions {
 		w.addID(session)
-		err = errors.Join(err, w.readIdentities(store, u, tenant, session), w.readMetadata(store, u, tenant, session))
+		err = errors.Join(err, w.readSession(store, u, tenant, session))
 	}
 	return w, cmp.Or(row.Person, row.Id), err
+}
+
+func (w *words) readSession(store *records.Store, u *keys.Subject, tenant, session string) error {
+	row, err := store.Session(tenant, session)
+	if err != nil {
+		return err
+	}
+
+	var shown words
+	err = shown.readIdentities(store, u, tenant, session)
+	if state.IsStranger(row) || (row.Marks.GetOtherIdentity() && !state.IsOnFile(row)) {
+		w.addStrangers(shown)
+	} else {
+		*w = append(*w, shown...)
+	}
+	return errors.Join(err, w.readMetadata(u, row))
 }
 
 func (w *words) readIdentities(store *records.Store, u *keys.Subject, tenant, session string) error {
@@ -85,10 +102,9 @@ func (w *words) readIdentities(store *records.Store, u *keys.Subject, tenant, se
 // e-mail addresses, but no prose.
 const maxMetadataValue = 64
 
-func (w *words) readMetadata(store *records.Store, u *keys.Subject, tenant, session string) error {
-	row, err := store.Session(tenant, session)
-	if err != nil || len(row.Metadata) == 0 {
-		return err
+func (w *words) readMetadata(u *keys.Subject, row *command.Session) error {
+	if len(row.Metadata) == 0 {
+		return nil
 	}
 	metadata, err := records.OpenMetadata(u, row)
 	for _, value := range metadata {

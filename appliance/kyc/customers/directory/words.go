@@ -17,6 +17,10 @@ const (
 	idMark    = "#"
 )
 
+// strangerMark begins the words of somebody else who has come under a customer's reference. They find that person's case, but not
+// the customer.
+const strangerMark = "!"
+
 // shortIDLength is the length of the end of an ID that the console prints.
 const shortIDLength = 8
 
@@ -26,6 +30,12 @@ type words []string
 func (w *words) addID(id string) { *w = append(*w, idMark+id[max(0, len(id)-shortIDLength):]) }
 
 func (w *words) addBirth(date string) { *w = append(*w, birthMark+fold(date)) }
+
+func (w *words) addStrangers(theirs words) {
+	for _, word := range theirs {
+		*w = append(*w, strangerMark+word)
+	}
+}
 
 // addName adds each word of a name in each of its spellings.
 func (w *words) addName(name string) {

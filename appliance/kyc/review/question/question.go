@@ -20,6 +20,7 @@ const (
 	TrueMatch  Topic = "match"
 	Reopened   Topic = "reopened"
 	Corrected  Topic = "corrected"
+	Account    Topic = "account"
 	SetAside   Topic = "aside"
 	Blocklist  Topic = "blocklist"
 	Finding    Topic = "finding"
@@ -68,6 +69,10 @@ func All() []Question {
 		}},
 		{Corrected, "Are the name and the date of birth now as the document shows them?", []Answer{
 			{"same_person", "Yes"},
+		}},
+		{Account, "The bank has an account for this applicant, but has never accepted them. Is that cleared up?", []Answer{
+			{"confirmed", "Yes, it is closed, or blocked until they are verified"},
+			{NotEstablished, "No"},
 		}},
 		{SetAside, "Is the document that was sent first genuine, and this person’s own?", []Answer{
 			{"same_person", "Yes"},
@@ -144,6 +149,8 @@ func TopicOf(code string) Topic {
 		return Reopened
 	case is(state.ReasonCorrection):
 		return Corrected
+	case is(state.ReasonAccount):
+		return Account
 	case is("document.set_aside"):
 		return SetAside
 	case is("blocklist", "duty.blocklist"):

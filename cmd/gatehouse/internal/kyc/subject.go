@@ -40,6 +40,17 @@ Example:
   gatehouse subject search - --purpose support`,
 		Purpose: true, Run: runSubjectSearch,
 	}, {
+		Name: "subject status", Args: "FILE --purpose WHY", Online: true, Summary: "show whether the customer with a reference is clear, held or ended",
+		Manual: `
+Reads your reference for the customer from FILE (- is stdin), so that it stays out of the
+shell's history and the process list. Prints clear, held or ended, and no reason. It prints
+none if the reference is unknown, or its applicant was never accepted. A key with a branch
+is refused. The access and its purpose are logged, but not the reference.
+
+Example:
+  gatehouse subject status - --purpose support`,
+		Purpose: true, Run: runSubjectStatus,
+	}, {
 		Name: "subject screening", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show a person's screening alerts and judgements",
 		Manual: `
 Prints every alert, judgement, reversal and acceptance of the person, oldest first, with
@@ -83,6 +94,8 @@ The retention periods ('gatehouse help retention show') begin when the relations
 the person ends. Set 'active' when the person becomes a customer, and 'ended' when the
 relationship ends. An active customer's data is not deleted. If you never set the
 relationship, an approval that was not revoked counts as 'active'.
+
+'active' for an applicant who was never accepted opens a case, and makes nobody clear.
 
 Example:
   gatehouse subject relationship sub_06c2t0e6o1qk5f3b2a1s9d8f7g ended`,
@@ -173,6 +186,16 @@ func runSubjectSearch(ctx context.Context, c *cli.Call, args []string) error {
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.SubjectMatches, error) {
 		return n.SearchSubjects(ctx, text, c.Purpose)
 	}, describeSubjectMatches)
+}
+
+func runSubjectStatus(ctx context.Context, c *cli.Call, args []string) error {
+	reference, err := readLine(args[0], "reference")
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.CustomerStatus, error) {
+		return n.CustomerStatus(ctx, reference, c.Purpose)
+	}, func(s *api.CustomerStatus) string { return cli.OneLine(s.Status) + "\n" })
 }
 
 func (o *subjectOptions) runExport(ctx context.Context, c *cli.Call, args []string) error {

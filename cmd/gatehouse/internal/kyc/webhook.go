@@ -27,7 +27,8 @@ reference. The receiver fetches any other data with its own credential.
 Events: session.decided, session.returned (another picture is needed), session.failed,
 session.expired, session.erased, session.staff_asked. Without --event, these are sent.
 Only on request: session.rectified, subject.unlinked, subject.consent_withdrawn,
-subject.due (a periodic review, or the expiry of a document).
+subject.due (a periodic review, or the expiry of a document), and
+subject.status_changed (a customer becomes clear, held or ended).
 A document check verifies no person, so its events are sent only with --kind document.
 
 The receiver must respond with a status from 200 to 299 within ten seconds. Otherwise

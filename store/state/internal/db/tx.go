@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"iter"
 
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
@@ -278,6 +279,17 @@ func (w *pendingWrite) appendHashInput(b []byte, h [32]byte) []byte {
 	b = append(b, 1)
 	b = binary.BigEndian.AppendUint64(b, uint64(len(w.value)))
 	return append(b, w.value...)
+}
+
+// Writes returns the table and the key of each write so far, in order.
+func (t *Tx) Writes() iter.Seq2[table.Table, []byte] {
+	return func(yield func(table.Table, []byte) bool) {
+		for _, w := range t.writes {
+			if !yield(w.table, w.key) {
+				return
+			}
+		}
+	}
 }
 
 // WriteCount returns the number of writes so far.

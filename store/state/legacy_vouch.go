@@ -8,39 +8,30 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// This file says which cases leave a customer's re-authentication alone. Every other case stops it.
+// This file says which cases leave a customer's re-authentication alone under version 8. Every other case stops it. From version 9 the
+// customer's status decides.
 
-// Values of Policy.pep_alerts.
-const (
-	PEPAlertsStop     = "stop"
-	PEPAlertsContinue = "continue"
-)
-
-// StopsForPEPAlertsByDefault reports whether an unjudged PEP alert stops re-authentication if the settings do not say. It does
-// for a tenant from before the setting.
-func StopsForPEPAlertsByDefault(t *command.Tenant) bool { return t.CreatedVersion == 0 }
-
-func stopsForPEPAlerts(r db.Reader, tenant string) (bool, error) {
-	status, err := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(tenant, Settings))
+// findVouchedFace is findFaceOnFile under version 8.
+func findVouchedFace(r db.Scanner, tenant, subject, only string) (*command.Session, error) {
+	record, err := LoadRecord(r, tenant, subject)
 	if err != nil {
-		return true, err
-	}
-	settings, err := db.LoadOptional[command.Policy](r, table.Policies, policyKey(tenant, Settings, status.GetNumber()))
-	if err != nil {
-		return true, err
-	}
-	if choice := settings.GetPepAlerts(); choice != "" {
-		return choice != PEPAlertsContinue, nil
+		return nil, err
 	}
 
-	t, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
-	return err != nil || StopsForPEPAlertsByDefault(t), err
-}
-
-// SparesReauthentication reports whether an alert of a person is about a PEP, awaits its judgement, and so by the tenant's choice
-// does not stop re-authentication.
-func (v *View) SparesReauthentication(tenant, subject string, alert *Alert) (bool, error) {
-	return isSparingAlert(v, tenant, subject, alert)
+	for _, e := range record.Faces() {
+		k := table.Key(tenant, e.Session)
+		if (only != "" && e.Session != only) || r.Get(table.Templates, k) == nil {
+			continue
+		}
+		s, err := db.Load[command.Session](r, table.Sessions, k)
+		if err != nil {
+			return nil, db.CorruptRowError(table.Sessions, k, err)
+		}
+		if stands, err := vouchesForFace(r, s); stands || err != nil {
+			return s, err
+		}
+	}
+	return nil, ErrNotFound
 }
 
 func isSparingAlert(r db.Scanner, tenant, subject string, alert *Alert) (bool, error) {
@@ -142,15 +133,4 @@ func isApprovalIntact(r db.Reader, s *command.Session, c *command.Case, openedFo
 
 	leader, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(c.Tenant, c.Follows))
 	return leader.GetState() == CaseOpen && !slices.ContainsFunc(Votes(leader), mayReject), err
-}
-
-// StepsSinceApproval returns what has happened in a session's case, which may be nil, after its last approval.
-func StepsSinceApproval(s *command.Session, c *command.Case) []*command.Step {
-	steps := c.GetSteps()
-	return steps[min(len(steps), int(s.Past.GetSteps())):]
-}
-
-// mayReject reports whether a step is a rejecting vote. A secret one counts as such, or its effect would give it away.
-func mayReject(step *command.Step) bool {
-	return step.Action == StepDecide && (step.Secret || step.Outcome == Rejected)
 }
