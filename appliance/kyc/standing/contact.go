@@ -36,6 +36,12 @@ func (c contact) isApproval() bool {
 	return state.IsCleared(c.Session) || isReopened
 }
 
+// isFormer reports whether the relationship has ended since the contact came. A customer who has returned is approved before the bank
+// reports the new one.
+func (c contact) isFormer() bool {
+	return c.of.HasEnded && (c.CreatedNs <= c.of.endedNs || state.IsMonitoring(c.Session))
+}
+
 // isDuplicate reports whether the contact is another customer with the applicant's face.
 func (c contact) isDuplicate() bool {
 	return c.isApproval() && c.shares(ByFace) && !c.shares(ByReference)
@@ -45,7 +51,7 @@ func (c contact) isDuplicate() bool {
 // so that each of their visits does not send a look-alike to review again.
 func (c contact) key() string {
 	if c.isApproval() {
-		return fmt.Sprintf("contact/%s/%t", c.Subject, c.of.HasEnded)
+		return fmt.Sprintf("contact/%s/%d", c.Subject, c.of.endedNs)
 	}
 	return fmt.Sprintf("contact/%s/%s/%d", c.Id, c.Outcome, c.FinishedNs)
 }
@@ -115,17 +121,35 @@ func (r *Assessment) hasDisplacedContact(c contact) bool {
 
 // isHarmless is the whole list of what lets the rules approve in spite of a contact.
 func (s *Service) isHarmless(ctx context.Context, r *Assessment, c contact) (bool, error) {
-	isUndoneImport := c.Imported != nil && !state.IsImported(c.Session)
 	switch {
-	case isUndoneImport || slices.Contains(c.of.dismissed, c.Id):
+	case c.Imported != nil && !state.IsImported(c.Session): // it is undone
 		return true, nil
+	case slices.Contains(c.of.dismissed, c.Id) && (!c.isApproval() || state.IsApplication(c.Session)):
+		return s.isStillDismissed(c)
 	case c.isApproval() && state.ImportedStatus(c.Session) == "":
 		isCustomer, err := s.isThisCustomer(r, c)
-		return isCustomer && !c.of.HasEnded, err
+		return isCustomer && !c.isFormer(), err
 	case state.IsMonitoring(c.Session) && !state.IsApplication(c.Session): // a file that has ended
 		return c.shares(ByReference) && c.State != state.Rejected && c.of.IsCustomer(), nil
 	}
 	return s.isOwnHarmlessAttempt(ctx, r, c)
+}
+
+// isStillDismissed reports whether staff have held nothing against a contact since they called its finding an error.
+func (s *Service) isStillDismissed(c contact) (bool, error) {
+	var dismissedNs int64
+	err := s.Store.State.View(func(v *state.View) error {
+		f, err := v.Finding(c.Session)
+		for _, step := range f.GetDismissals() {
+			dismissedNs = max(dismissedNs, step.AtNs)
+		}
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	row, err := s.caseOf(c.Session)
+	return !slices.ContainsFunc(row.GetSteps(), func(step *command.Step) bool { return step.AtNs > dismissedNs && isAgainst(step) }), err
 }
 
 // isThisCustomer reports whether an approval is the applicant's own. The record's table says what may differ from it. Without
@@ -153,7 +177,7 @@ func objectionToContact(c contact) Objection {
 		o.Text = "a print or a screen was shown under this reference in session " + c.Id + ", which is not decided yet"
 	case state.IsApplication(c.Session):
 		o.Text = "the bank's archive has an application with this " + shared
-	case c.isApproval() && !c.of.HasEnded && state.ImportedStatus(c.Session) == "":
+	case c.isApproval() && !c.isFormer() && state.ImportedStatus(c.Session) == "":
 		o.Text = "another customer has this " + shared
 	case c.isApproval() || c.State == state.Unmonitored:
 		o.Text = "a former customer has this " + shared

@@ -2,6 +2,7 @@ package standing_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -109,10 +110,26 @@ func TestWeighedContactCountsAgainWhenItChanges(t *testing.T) {
 	assert.Equal(t, state.InReview, b.Onboard("K-1", emeka).State, "once staff have rejected it")
 }
 
-func TestFormerCustomerIsReviewed(t *testing.T) {
+func TestFormerCustomerIsReviewedOnce(t *testing.T) {
 	b := banktest.New(t)
-	b.EndRelationship(b.Onboard("K-1", emeka))
-	assert.Equal(t, []string{standing.ReasonContact}, b.Onboard("K-1", emeka).Reasons)
+	first := b.Onboard("K-1", emeka)
+	b.EndRelationship(first)
+	s := b.Onboard("K-1", emeka)
+	require.Equal(t, []string{standing.ReasonContact}, s.Reasons)
+
+	b.Approve(b.Reviewer, s, "confirmed")
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "before the bank has reported the new relationship")
+}
+
+func TestDismissalCoversNoLaterRejection(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Verify("K-1", emeka.Passport().With("document.print"), emeka.Selfie())
+	_, err := b.Reviews.DismissFinding(t.Context(), b.Officer, s.Id, "misread", nil)
+	require.NoError(t, err, "dismissing the finding")
+
+	b.Cluster.Advance(time.Minute)
+	b.Reject(b.Reviewer, s, state.ReasonNotValid)
+	assert.Equal(t, []string{standing.ReasonContact}, b.Onboard("K-2", emeka).Reasons)
 }
 
 func TestTwinDoesNotRenameHerSisterWithOneVote(t *testing.T) {

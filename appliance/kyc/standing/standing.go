@@ -37,6 +37,7 @@ type Standing struct {
 
 	weighed              map[string]bool // the keys in Past.weighed
 	dismissed            []string        // the sessions whose finding staff have dismissed
+	endedNs              int64           // when the relationship has ended, or 0
 	hasReference         bool
 	onlyStrangersAlerted bool // so no judgement under the reference is about the customer
 }
@@ -69,6 +70,9 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	p.findOnFile()
 	p.hasReference = len(u.Reference) > 0 || len(first.Reference) > 0
 	p.HasEnded = first.Relationship == state.RelationshipEnded
+	if p.HasEnded {
+		p.endedNs = first.RelationshipNs
+	}
 	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil
 	}
