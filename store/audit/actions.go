@@ -420,7 +420,7 @@ var actionDescriptions = []actionDescription{
 	{action: RetentionHoldSet, text: "a legal hold was placed"},
 	{action: ReviewAssign, text: "a case was assigned to a reviewer"},
 	{action: ReviewClaim, text: "a reviewer took a case"},
-	{action: ReviewClose, text: "a case was closed, because the finding that had opened it was dismissed", since: 8},
+	{action: ReviewClose, text: "a case has closed by itself, because its last reason has ended", since: 8},
 	{action: ReviewConfirm, text: "a second person confirmed a reviewer's decision"},
 	{action: ReviewDecide, text: "a reviewer decided a case"},
 	{action: ReviewDismiss, text: "the dismissal of a finding was proposed, carried out or withdrawn", since: 8},

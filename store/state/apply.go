@@ -28,11 +28,12 @@ const VersionID = "version"
 type applier struct {
 	rule.Context
 	entryCounters
-	clockSteady bool                  // the clock has not jumped recently
-	isQuiet     bool                  // a migration is at work, of which no webhook is told
-	fault       error                 // first fault in a task of this TICK
-	approved    *command.OpenProposal // that the command approves, if any
-	afterFlush  func() error          // changes how rows are stored, which is no part of the state hash
+	clockSteady  bool                  // the clock has not jumped recently
+	isQuiet      bool                  // a migration is at work, of which no webhook is told
+	fault        error                 // first fault in a task of this TICK
+	approved     *command.OpenProposal // that the command approves, if any
+	touchedCases []touchedCase         // the customers whose case is settled at the end of the entry
+	afterFlush   func() error          // changes how rows are stored, which is no part of the state hash
 }
 
 // entryCounters tracks what an entry has used so far.
@@ -77,6 +78,9 @@ func (a *applier) run(payload proto.Message) error {
 		return err
 	}
 	if err := a.dispatchOrHold(payload); err != nil {
+		return err
+	}
+	if err := a.settleCases(); err != nil {
 		return err
 	}
 	if err := a.noteSecondAdmins(); err != nil {

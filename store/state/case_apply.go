@@ -285,10 +285,15 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 }
 
 // guardRejection makes two people decide the reopened case of a rejected session, because one must not turn a rejection
-// into an approval.
+// into an approval. It marks the session, whose earlier approval does not stand during the appeal. The caller saves both.
 func (a *applier) guardRejection(c *command.Case, s *command.Session) {
-	if s.State == Rejected && !rule.IsLegacy(a, sinceCustomerRecords) {
-		c.Triage.Second = true
+	if s.State != Rejected || rule.IsLegacy(a, sinceCustomerRecords) {
+		return
+	}
+	c.Triage.Second = true
+	if hasCustomerCases(a) {
+		s.Past = cmp.Or(s.Past, &command.Past{})
+		s.Past.Rejected = true
 	}
 }
 
@@ -298,15 +303,22 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	if err != nil {
 		return err
 	}
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
+	if err != nil {
+		return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, p.Session), err)
+	}
 	if c.State != CaseDecided {
-		return rule.Refuse(CaseClosed)
+		return a.reopenInCustomerCase(caseRow{s, c}, p)
 	}
 	if len(c.Steps) >= maxSteps {
 		return rule.Refuse(TooManySteps)
 	}
-	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
-	if err != nil {
-		return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, p.Session), err)
+
+	if hasCustomerCases(a) {
+		explainReopening(c, s)
+	}
+	if ApprovalStands(s) {
+		a.touchCase(touchedCase{tenant: c.Tenant, subject: c.Subject, lead: c.Session})
 	}
 	if p.Correction {
 		return a.openCorrection(c, s, p.Note)

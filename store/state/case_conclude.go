@@ -51,6 +51,11 @@ func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string
 		return err
 	}
 	a.countDecision(s, c, outcome)
+	return a.endReview(c, s, outcome)
+}
+
+// endReview stores a session and the row of its case as decided, and notifies the webhooks.
+func (a *applier) endReview(c *command.Case, s *command.Session, outcome string) error {
 	c.State = CaseDecided
 	a.rememberDecision(c)
 	a.cancelSimulatedReview(s)

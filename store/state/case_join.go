@@ -1,9 +1,10 @@
 package state
 
 import (
-	"cmp"
 	"errors"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -86,8 +87,11 @@ func loadCasesOfPerson(r db.Scanner, tenant, subject string) (all []*command.Cas
 
 // loadFollowers returns the cases that wait for the decision of c or, if c is decided, those that have got it.
 func loadFollowers(r db.Scanner, c *command.Case) ([]*command.Case, error) {
-	if c.Desk != QueueCompliance { // no other case leads
-		return nil, nil
+	if c.Desk != QueueCompliance { // it leads only if it is about an approval, and the sessions of a person may be many
+		s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(c.Tenant, c.Session))
+		if s == nil || !hasCustomerCases(r) || !(IsOnFile(s) || s.Past.GetApproved()) {
+			return nil, err
+		}
 	}
 	all, err := loadCasesOfPerson(r, c.Tenant, c.Subject)
 	return slices.DeleteFunc(all, func(f *command.Case) bool {
@@ -139,89 +143,10 @@ func (v *View) IsOnlyHeldByScreening(s *command.Session) (bool, error) {
 	return isOnlyAboutHits(v, c)
 }
 
-// mayFollow reports whether a case can be decided through another: it is only about hits, and nobody has begun
-// to work on it. A case with doubts of its own, such as a forged document, needs its own review.
-func (a *applier) mayFollow(c *command.Case) (bool, error) {
-	if c.State != CaseOpen || a.isClaimed(c) || hasReviewStarted(c) {
-		return false, nil
-	}
-	return isOnlyAboutHits(a, c)
-}
-
-// joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
-// a case that cannot follow, or else the oldest.
-func (a *applier) joinCases(s *command.Session) error {
-	if rule.IsLegacy(a, sinceJoinedCases) || a.standsAlone(s) {
-		return nil
-	}
-	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
-	if errors.Is(err, ErrNotFound) || err == nil && !isUndecidedHitCase(c) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	// Test tenants delete single sessions, and simulate reviewers who expect a case for each.
-	if t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(s.Tenant)); err != nil || t.Test != "" {
-		return err
-	}
-	all, err := loadCasesOfPerson(a, s.Tenant, s.Subject)
-	if err != nil {
-		return err
-	}
-	slices.SortStableFunc(all, func(x, y *command.Case) int { return cmp.Compare(x.OpenedNs, y.OpenedNs) })
-	var fixed, free, joined []*command.Case
-	for _, c := range all {
-		if c.State == CaseJoined {
-			joined = append(joined, c)
-		} else if isUndecidedHitCase(c) && !a.caseStandsAlone(c) {
-			may, err := a.mayFollow(c)
-			if err != nil {
-				return err
-			}
-			if may {
-				free = append(free, c)
-			} else {
-				fixed = append(fixed, c)
-			}
-		}
-	}
-	if len(fixed)+len(free) == 0 { // new pictures have ended a contest, and the stored session does not say so yet
-		return nil
-	}
-	leader := slices.Concat(fixed, free)[0]
-	free = slices.DeleteFunc(free, func(c *command.Case) bool { return c == leader })
-	for _, c := range free[:min(len(free), max(0, maxFollowers-len(joined)))] {
-		if err := a.dequeueCase(c); err != nil {
-			return err
-		}
-		followers := slices.DeleteFunc(slices.Clone(joined), func(f *command.Case) bool { return f.Follows != c.Session })
-		if err := a.follow(leader, append(followers, c)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (a *applier) caseStandsAlone(c *command.Case) bool {
-	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
-	return err == nil && a.standsAlone(s) // the next use of the row reports the error
-}
-
-func isUndecidedHitCase(c *command.Case) bool {
-	return (c.State == CaseOpen || c.State == CaseWaiting) && c.Desk == QueueCompliance && slices.ContainsFunc(c.Reasons, IsHitReason)
-}
-
-// follow makes cases that are in no queue follow a leader, which gets their hit reasons and their urgency.
+// follow makes cases that are in no queue follow a leader, which gets their reasons and their urgency.
 func (a *applier) follow(leader *command.Case, followers []*command.Case) error {
 	for _, f := range followers {
-		for _, code := range f.Reasons {
-			if IsHitReason(code) && !slices.Contains(leader.Reasons, code) {
-				leader.Reasons = append(leader.Reasons, code)
-			}
-		}
-		leader.Triage.Second = leader.Triage.Second || f.Triage.Second
-		if err := a.raiseUrgency(leader, f.Triage); err != nil {
+		if err := a.takeOverReasons(leader, f); err != nil {
 			return err
 		}
 		if f.State != CaseJoined || f.Follows != leader.Session {
@@ -235,6 +160,31 @@ func (a *applier) follow(leader *command.Case, followers []*command.Case) error 
 		}
 	}
 	return a.saveCase(leader)
+}
+
+// takeOverReasons gives a leader those reasons of a follower that are about their customer, and its urgency.
+func (a *applier) takeOverReasons(leader, f *command.Case) error {
+	isShown, triage := IsHitReason, f.Triage
+	if hasCustomerCases(a) {
+		if len(f.Reasons) == 0 {
+			return nil
+		}
+		isShown = isCustomerReason
+		triage = proto.CloneOf(f.Triage)
+		triage.Desk = f.Desk
+	}
+
+	for _, code := range f.Reasons {
+		if !isShown(code) || slices.Contains(leader.Reasons, code) {
+			continue
+		}
+		leader.Reasons = append(leader.Reasons, code)
+		if !IsHitReason(code) { // the judgement of an alert voids them
+			a.voidVotes(leader)
+		}
+	}
+	leader.Triage.Second = leader.Triage.Second || triage.Second
+	return a.raiseUrgency(leader, triage)
 }
 
 // passToLeader gives the case that c follows, if any, the reasons and the urgency that c has gained.
@@ -274,7 +224,7 @@ func (a *applier) logCaseEvent(tenant string, e *command.Event) (err error) {
 	return err
 }
 
-// hasLeader reports whether a joined case follows an undecided case of the same person at compliance. An erasure
+// hasLeader reports whether a joined case follows an undecided case of the same person. An erasure
 // in progress may have deleted it.
 func (c *checker) hasLeader(f *command.Case) bool {
 	u := rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, f.Subject)
@@ -282,6 +232,6 @@ func (c *checker) hasLeader(f *command.Case) bool {
 	if leader == nil {
 		return u != nil && rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, PersonID(u)).GetErasedNs() != 0
 	}
-	return (leader.State == CaseOpen || leader.State == CaseWaiting) && leader.Desk == QueueCompliance &&
+	return (leader.State == CaseOpen || leader.State == CaseWaiting) && (leader.Desk == QueueCompliance || hasCustomerCases(c)) &&
 		slices.Contains(LinkedSubjects(c, f.Tenant, f.Subject), leader.Subject)
 }

@@ -21,21 +21,18 @@ func isSender(s *command.Session, id string) bool {
 	return id != "" && !IsMonitoring(s) && (s.CreatedBy == id || slices.Contains(s.OtherSenders, id))
 }
 
-// HasSent reports whether a client or user has no vote on a case, because they have sent its session or one that follows it.
+// HasSent reports whether a client or user has no vote on a case, because they have sent its session or one with a reason that follows it.
 func (v *View) HasSent(c *command.Case, id string) (bool, error) { return hasSent(v, c, id) }
 
 func hasSent(r db.Scanner, c *command.Case, id string) (bool, error) {
 	if !hasSafeDefaults(r) {
 		return false, nil
 	}
-	all := []*command.Case{c}
-	if c.Desk == QueueCompliance { // no other case has followers
-		followers, err := loadFollowers(r, c)
-		if err != nil {
-			return false, err
-		}
-		all = append(all, followers...)
+	followers, err := loadFollowers(r, c)
+	if err != nil {
+		return false, err
 	}
+	all := append(slices.DeleteFunc(followers, func(f *command.Case) bool { return len(f.Reasons) == 0 }), c) // nothing is decided about those
 
 	for _, one := range all {
 		s, err := db.Load[command.Session](r, table.Sessions, table.Key(one.Tenant, one.Session))
@@ -56,22 +53,4 @@ func (a *applier) refuseSender(c *command.Case, id string) error {
 		return rule.Refuse(OwnSession)
 	}
 	return err
-}
-
-// withoutVotersOwn leaves out the followers that a voter on their leader has sent. They joined it after that vote, and
-// get a case of their own.
-func (a *applier) withoutVotersOwn(leader *command.Case, followers []*command.Case) (others []*command.Case, err error) {
-	if !hasSafeDefaults(a) {
-		return followers, nil
-	}
-	for _, f := range followers {
-		s, err := db.Load[command.Session](a, table.Sessions, table.Key(f.Tenant, f.Session))
-		if err != nil {
-			return nil, err
-		}
-		if !slices.ContainsFunc(Votes(leader), func(vote *command.Step) bool { return isSender(s, vote.By.GetId()) }) {
-			others = append(others, f)
-		}
-	}
-	return others, nil
 }

@@ -80,6 +80,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if p.Outcome == Approved {
 		vote.ChangeSum, vote.EarlierHolder = p.ChangeSum, p.EarlierHolder
 	}
+	vote.Replayed = p.Replayed && p.Reason == ReasonOtherPerson
 	if accepting.needsTwo() {
 		vote.Diligence, vote.Index = p.Diligence, a.serial(a.Tenant)
 	}
@@ -138,7 +139,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if err != nil {
 		return err
 	}
-	if err := a.concludeWithFollowers(c, p); err != nil {
+	if err := a.concludeByVotes(c, p); err != nil {
 		return err
 	}
 	return cmp.Or(a.settleEarlierHolders(c, earlier), a.undoLink(c, p))

@@ -122,6 +122,9 @@ func (a *applier) UnblockFace(p *command.Unblock) error {
 	}
 	a.Answer.Id = b.Id
 	a.Del(table.Blocked, k)
+	if err := a.releaseReached(b); err != nil {
+		return err
+	}
 	if e := b.Picture; e != nil {
 		if err := errors.Join(a.releaseBlob(e.Blob), a.addUsage(a.Tenant, -e.Stored)); err != nil {
 			return err

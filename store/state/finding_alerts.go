@@ -30,9 +30,7 @@ func (a *Alert) IsAbout(s *command.Session) bool {
 // Alerts is what screening has found about a person.
 type Alerts struct {
 	Standing []*Alert
-	LatestNs int64 // of the person's newest alert or true match, whether or not it stands
-	// HasStranger means that somebody else has had an alert under the person's reference. LatestNs leaves those out.
-	HasStranger bool
+	LatestNs int64 // of the person's newest alert or true match, whether or not it stands; a stranger's does not count
 }
 
 // hasMatchAbout reports whether a true match stands that is attached to a session.
@@ -88,7 +86,6 @@ func loadAlerts(r db.Scanner, tenant, subject string) (all Alerts, err error) {
 		if err != nil {
 			return all, err
 		}
-		all.HasStranger = all.HasStranger || isStranger
 		if !isStranger {
 			all.LatestNs = max(all.LatestNs, h.AtNs)
 		}
@@ -101,12 +98,22 @@ func loadAlerts(r db.Scanner, tenant, subject string) (all Alerts, err error) {
 	return all, nil
 }
 
-// hasVictim reports whether s, which may be nil, is a stranger's session under a reference that still has a customer's face on file.
+// hasVictim reports whether s, which may be nil, is a stranger's session under a customer's reference. Version 8 knows that only of
+// a customer with a face on file.
 func hasVictim(r db.Scanner, s *command.Session) (bool, error) {
-	if !IsStranger(s) {
+	if !hasCustomerCases(r) {
+		if !IsStranger(s) {
+			return false, nil
+		}
+		return hasFaceOnFile(r, s)
+	}
+	if !IsStranger(s) && (!s.GetMarks().GetOtherIdentity() || IsOnFile(s)) {
 		return false, nil
 	}
-	return hasFaceOnFile(r, s)
+
+	onFile, err := loadCaseRows(r, s.Tenant, s.Subject, func(row caseRow) bool { return IsOnFile(row.session) })
+	wasCompared := slices.ContainsFunc(onFile, func(row caseRow) bool { return GivesFace(row.session) || !IsMonitoring(row.session) })
+	return len(onFile) > 0 && (IsStranger(s) || !wasCompared), err
 }
 
 func hasFaceOnFile(r db.Scanner, s *command.Session) (bool, error) {
@@ -168,7 +175,8 @@ func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
 	}
 	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	alerts, err2 := loadAlerts(a, c.Tenant, c.Subject)
-	return IsStranger(s) && (len(alerts.Standing) == 0 || alerts.AreOfStrangers()), errors.Join(err1, err2)
+	isStranger, err3 := hasVictim(a, s)
+	return (isStranger || IsStranger(s)) && (len(alerts.Standing) == 0 || alerts.AreOfStrangers()), errors.Join(err1, err2, err3)
 }
 
 // mayBeAboutStranger is like isAboutStranger, but also holds for another identity under the reference of a customer without a face on

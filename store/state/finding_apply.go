@@ -123,7 +123,8 @@ func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool)
 		} else if agreeing < 2 { // one person cannot take the face out of a confirmed finding
 			return
 		}
-		r.Finding.Replayed = last.Reason == ReasonNotLive || last.Reason == ReasonOtherPerson && !ProvesPresenter(s)
+		mayBeVictim := last.Replayed || !ProvesPresenter(s)
+		r.Finding.Replayed = last.Reason == ReasonNotLive || (last.Reason == ReasonOtherPerson && mayBeVictim)
 		if m := s.Marks; m.GetFollowsAttack() && m.Replayed && !r.Finding.Replayed { // staff take it for the fraudster's own face
 			m.Replayed = false
 			m.Unproven = true
@@ -181,7 +182,8 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 		}
 	}
 	f.Session, f.Origin = s.Id, cmp.Or(f.Origin, s.Id)
-	if f.State == FindingConfirmed || (Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil) {
+	isOverturned := had.GetState() == FindingConfirmed && hasCustomerCases(a)
+	if f.State == FindingConfirmed || isOverturned || (Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil) {
 		a.requestFollowUp(s.Tenant, s.Subject)
 	}
 	return a.Store(table.Findings, FindingKey(s), f)

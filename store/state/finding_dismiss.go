@@ -22,6 +22,11 @@ func WasConfirmedInError(f *command.Finding) bool {
 	return f.GetDismissed() && len(f.Dismissals) == twoPeople
 }
 
+// MayHaveReachedOthers reports whether f, which may be nil, has ended, and may have been confirmed until then.
+func MayHaveReachedOthers(f *command.Finding) bool {
+	return WasConfirmedInError(f) || (f.GetState() == FindingEnded && f.Compliance && !f.Dismissed)
+}
+
 // IsPassedOn reports whether f, which may be nil, is only the doubt that something else has cast on an approval.
 func IsPassedOn(f *command.Finding) bool { return IsDoubt(f) && !f.Face }
 
@@ -79,8 +84,12 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 		a.requestFollowUp(s.Tenant, s.Subject) // only a confirmed finding has opened cases
 	}
 
+	wasDoubt := IsDoubt(f)
 	f.Dismissals = append(f.Dismissals, step)
-	return a.endAsError(s, f)
+	if err := a.endAsError(s, f); err != nil || !wasDoubt || !hasCustomerCases(a) {
+		return err
+	}
+	return a.endDoubt(s)
 }
 
 // endAsError ends a session's finding so that it leaves no trace in the risk.
@@ -158,7 +167,7 @@ func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step 
 	return a.Store(table.Findings, FindingKey(s), f)
 }
 
-// release ends what a dismissed finding has done to a customer's session. Its proposer has found that it shares no other
+// release ends what a finding that has ended has done to a customer's session. Its proposer has found that it shares no other
 // confirmed finding. The approval returns only if nothing else has come up in the case.
 func (a *applier) release(p *command.FollowUp) error {
 	if p.Basis == nil {
@@ -181,13 +190,12 @@ func (a *applier) release(p *command.FollowUp) error {
 		return err
 	}
 
-	err = a.rule(s, func(r *Ruling) {
-		if IsPassedOn(r.Finding) {
-			r.Finding = nil
-		}
-	})
+	err = a.dropPassedOnDoubt(s)
 	if err != nil || c.State == CaseDecided || !slices.Contains(c.Reasons, ReasonSharedFinding) {
 		return err
+	}
+	if hasCustomerCases(a) && ApprovalStands(s) {
+		return a.endSharedFinding(caseRow{s, c})
 	}
 	if len(c.Reasons) > 1 {
 		c.Reasons = slices.DeleteFunc(c.Reasons, func(code string) bool { return code == ReasonSharedFinding })
@@ -208,14 +216,28 @@ func (a *applier) markDisputed(ids []string) error {
 		}
 
 		c.Disputed = true
-		if err := a.saveCase(c); err != nil {
+		if err := cmp.Or(a.saveCase(c), a.addDispute(c)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// restoreApproval closes a case that only a finding has opened, unless people or an alert stand against the approval.
+// addDispute gives a customer's case the reason of a row that was in review already when the record called for it.
+func (a *applier) addDispute(c *command.Case) error {
+	if !hasCustomerCases(a) {
+		return nil
+	}
+	s, err := a.loadLiveSession(c.Session)
+	if s == nil || !ApprovalStands(s) {
+		return err
+	}
+	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Desk: QueueCompliance}
+	return cmp.Or(a.passOnDoubt(s, ReasonSharedFinding), a.addCause(c, ReasonSharedFinding, triage))
+}
+
+// restoreApproval closes a case that only a finding has opened, unless people or an alert stand against the approval. It is
+// the rule of version 8.
 func (a *applier) restoreApproval(s *command.Session, c *command.Case) error {
 	if intact, err := isApprovalIntact(a, s, c, StepReasonFinding); !intact {
 		return err

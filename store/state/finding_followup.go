@@ -91,6 +91,11 @@ func (a *applier) followUp(p *command.FollowUp) error {
 	if len(p.Sessions) > MaxHeld || !isSharedReason(p.Reason) || t.GetPriority() == 0 || t.Priority > lowestPriority || t.WithinNs <= 0 {
 		return rule.Refuse(Malformed)
 	}
+	if p.Blocked != "" {
+		if err := a.noteReached(p.Blocked, p.Sessions[0]); err != nil {
+			return err
+		}
+	}
 	return a.holdSessions(p)
 }
 

@@ -62,20 +62,32 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 	if err != nil {
 		return err
 	}
-	return a.holdApproved(approved, leader, p)
+	return cmp.Or(a.holdApproved(approved, leader, p), a.settleCases())
 }
 
 // holdUndecided gives a session's case the reason and the urgency of p.
 func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*command.Case, error) {
 	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
-	if c == nil || slices.Contains(c.Reasons, p.Reason) && c.Desk == QueueCompliance {
-		return c, err
+	if c == nil {
+		return nil, err
 	}
+	isInCustomerCase := hasCustomerCases(a) && ApprovalStands(s)
+	if isInCustomerCase {
+		if err := a.passOnDoubt(s, p.Reason); err != nil {
+			return nil, err
+		}
+	}
+	if slices.Contains(c.Reasons, p.Reason) && c.Desk == QueueCompliance {
+		return c, nil
+	}
+
 	a.revise(s.Tenant, s.Subject)
-	if len(Votes(c)) > 0 { // they did not consider the finding
+	if isInCustomerCase {
 		a.revealVotes(c)
-		a.addStep(c, &command.Step{Action: StepRevote})
+		a.addStep(c, &command.Step{Action: StepRevote, Reason: StepReasonFinding})
+		a.touchCaseOf(c)
 	}
+	a.voidVotes(c)
 	c.SameFaceAs = cmp.Or(p.SameFaceAs, c.SameFaceAs)
 	a.Events = append(a.Events, &command.Event{
 		Id:         a.DeriveEventID(0),
@@ -90,11 +102,32 @@ func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*comma
 	return c, errors.Join(a.saveCase(c), a.addReason(s.Id, p.Reason, p.Triage))
 }
 
+// passOnDoubt notes on an approval that another's finding has reached it. An alert of the customer's own needs no such note.
+func (a *applier) passOnDoubt(s *command.Session, reason string) error {
+	if reason != ReasonSharedFinding && reason != ReasonSameFace {
+		return nil
+	}
+	return a.rule(s, func(r *Ruling) { r.Suspect(&command.Finding{Compliance: true}, a.MonotonicTime()) })
+}
+
+// dropPassedOnDoubt takes that note back.
+func (a *applier) dropPassedOnDoubt(s *command.Session) error {
+	return a.rule(s, func(r *Ruling) {
+		if IsPassedOn(r.Finding) {
+			r.Finding = nil
+		}
+	})
+}
+
 // holdApproved returns approved sessions to review. They follow leader or, if that is nil, the newest of them.
 func (a *applier) holdApproved(approved []*command.Session, leader *command.Case, p *command.FollowUp) error {
 	isTest, err := a.IsTestLog(a.Tenant)
 	if err != nil {
 		return err
+	}
+	if hasCustomerCases(a) && len(approved) > 0 { // they join the customer's case at the end of the entry
+		leader = nil
+		a.touchCase(touchedCase{tenant: approved[0].Tenant, subject: approved[0].Subject})
 	}
 	for _, s := range slices.Backward(approved) {
 		c, err := a.revokeApproval(s, p.Triage, p.Reason)
@@ -130,7 +163,7 @@ func (a *applier) clearedSessions(subject string, keep func(*command.Session) bo
 	return all, nil
 }
 
-// holdForMatch takes the other approved sessions of c's person into c, because the person has become a true match that is
+// holdForMatch takes the other approved sessions of c's person to review, because the person has become a true match that is
 // not accepted. The caller saves c.
 func (a *applier) holdForMatch(c *command.Case, category string) error {
 	if rule.IsLegacy(a, sinceFindings) {
@@ -140,11 +173,28 @@ func (a *applier) holdForMatch(c *command.Case, category string) error {
 	if is, err := a.isAboutStranger(c); is || err != nil {
 		return err
 	}
+	if err := a.addMatchToCase(c, category); err != nil {
+		return err
+	}
 	approved, err := a.clearedSessions(c.Subject, func(s *command.Session) bool { return s.Id != c.Session })
 	if err != nil {
 		return err
 	}
 	return a.holdApproved(approved, c, &command.FollowUp{Reason: hitReason(category), Triage: c.Triage})
+}
+
+// addMatchToCase gives the reason of a true match that was found in c to the other rows of its customer's case.
+func (a *applier) addMatchToCase(c *command.Case, category string) error {
+	if !hasCustomerCases(a) {
+		return nil
+	}
+	rows, err := loadCaseRows(a, c.Tenant, c.Subject, func(row caseRow) bool { return row.isInCustomerCase() && row.Session != c.Session })
+	for _, row := range rows {
+		triage := proto.CloneOf(c.Triage)
+		triage.Desk = QueueCompliance
+		err = cmp.Or(err, a.addCause(row.Case, hitReason(category), triage))
+	}
+	return err
 }
 
 // standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of

@@ -53,8 +53,7 @@ func (a *applier) withdrawFromSuspicions(record *command.Session) error {
 	if err != nil || u.Reauthentications == 0 || slices.ContainsFunc(own.Entries, func(e *command.PersonEntry) bool { return e.Face == FaceSelfie }) {
 		return err
 	}
-	u.Reauthentications = 0
-	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
+	return a.unlock(u)
 }
 
 func (a *applier) requestRecheck(s *command.Session) error {

@@ -39,15 +39,6 @@ func stopsForPEPAlerts(r db.Reader, tenant string) (bool, error) {
 	return err != nil || StopsForPEPAlertsByDefault(t), err
 }
 
-// SparesReauthentication reports whether an alert of a person holds nobody, and the tenant has not chosen to stop for it.
-func (v *View) SparesReauthentication(tenant, subject string, alert *Alert) (bool, error) {
-	if stops, err := stopsForPEPAlerts(v, tenant); stops || alert.Match.GetSame() {
-		return false, err
-	}
-	isSanctions, err := isOpenSanctionsAlert(v, tenant, subject, alert)
-	return !isSanctions && err == nil, err
-}
-
 // requireClear returns ErrNotFound unless a person may re-authenticate.
 func requireClear(r db.Scanner, tenant, subject string) error {
 	status, err := LoadCustomerStatus(r, tenant, subject)

@@ -169,19 +169,29 @@ func (a *applier) settleEarlierHolders(c *command.Case, earlier []string) error 
 	return nil
 }
 
-// rejectEarlierHolder rejects a session with the votes that have approved another holder. If it has an undecided case, that stays.
+// rejectEarlierHolder rejects a session with the votes that have approved another holder. If it is in review for a reason of its
+// own, that case stays.
 func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answer string, isOwn bool) error {
 	if isOwn && s.Marks != nil {
 		s.Marks.OtherFace = true // so its alerts and findings are a stranger's
 	}
-	if HasUndecidedCase(s) {
-		return errors.Join(a.SaveSession(s), a.revokeEntries(s, twoPeople))
-	}
-
 	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return err
 	}
+	if HasUndecidedCase(s) {
+		a.touchCase(touchedCase{tenant: s.Tenant, subject: s.Subject})
+		hasOwnReason := slices.ContainsFunc(c.GetReasons(), func(code string) bool { return code != ReasonLocked })
+		if !hasCustomerCases(a) || hasOwnReason || s.State != InReview {
+			return errors.Join(a.SaveSession(s), a.revokeEntries(s, twoPeople))
+		}
+	}
+	if c.GetState() == CaseOpen {
+		if err := a.dequeueCase(c); err != nil {
+			return err
+		}
+	}
+
 	if c == nil {
 		c = &command.Case{
 			Tenant:   s.Tenant,

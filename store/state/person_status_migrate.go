@@ -36,7 +36,12 @@ func (a *applier) migrateStatuses() error {
 	ids, more := a.keySuffixes(table.Subjects, table.TenantPrefix(tenant), string(a.Get(table.Meta, mark)), maxPerTick)
 	settled := map[subjectKey]string{}
 	for _, id := range ids {
-		settle := func() error { return a.settleStatus(subjectKey{tenant, id}, settled) }
+		settle := func() error {
+			if err := a.migrateCase(tenant, id); err != nil {
+				return err
+			}
+			return a.settleStatus(subjectKey{tenant, id}, settled)
+		}
 		if _, err := a.runIsolated(task{table.Subjects, table.Key(tenant, id)}, settle); err != nil {
 			return err
 		}

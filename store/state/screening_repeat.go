@@ -124,12 +124,20 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if !rule.IsLegacy(a, sinceJoinedCases) {
 		h.Reason = reason
 	}
-	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected
+	isInCustomerCase := hasCustomerCases(a) && ApprovalStands(s) && HasUndecidedCase(s)
+	h.AtNs = a.ProposedAtNs
+	h.Approved = IsCleared(s) || isInCustomerCase || (known.GetApproved() && !rejected)
 	if err := a.Store(table.RaisedHits, raisedHitKey(a.Tenant, h), h); err != nil {
 		return false, err
 	}
 	if err := a.recordRaisedHit(s, RecordMonitoringAlert, h); err != nil {
 		return false, err
+	}
+	if isInCustomerCase && !slices.Contains(s.Reasons, reason) {
+		s.Reasons = append(s.Reasons, reason)
+		if err := a.SaveSession(s); err != nil {
+			return false, err
+		}
 	}
 	if HasUndecidedCase(s) {
 		if err := a.addReason(s.Id, reason, triage); err != nil {
@@ -165,8 +173,10 @@ func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, er
 		open, err := a.isOpenIn(s, h.List, h.Entry)
 		return !open, err
 	}
-	if rule.IsLegacy(a, sinceScreeningHistory) || !IsCleared(s) {
-		return false, nil
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
+	isView := hasCustomerCases(a) && c.GetState() == CaseJoined && len(c.Reasons) == 0
+	if err != nil || rule.IsLegacy(a, sinceScreeningHistory) || !(IsCleared(s) || isView) {
+		return false, err
 	}
 	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, s.Subject))
 	j := prevailing(all, h.List, h.Entry)
@@ -191,7 +201,13 @@ func (a *applier) reopenForHit(s *command.Session, reasons []string, t *command.
 	}
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
-	return e, a.saveAndNotify(s)
+	if err := a.SaveSession(s); err != nil {
+		return nil, err
+	}
+	if hasCustomerCases(a) && ApprovalStands(s) { // at once, so that the webhook names the case that decides
+		err = a.settleCase(touchedCase{tenant: s.Tenant, subject: s.Subject})
+	}
+	return e, cmp.Or(err, a.notifyWebhooks(s))
 }
 
 // addReason gives an existing case one more reason, and raises its urgency to match.
@@ -241,8 +257,8 @@ func (a *applier) raiseUrgency(c *command.Case, t *command.Triage) error {
 	return nil
 }
 
-// withdrawHit removes a hit whose list entry was deleted or changed. Withdrawing the last hit restores an
-// approval that the hits had revoked, unless a review has started.
+// withdrawHit removes a hit whose list entry was deleted or changed. The customer's case closes if that was its last reason.
+// Until version 8, withdrawing a session's last hit restores its approval, unless a review has started.
 func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 	h, err := db.Load[command.Raised](a, table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if errors.Is(err, ErrNotFound) {
@@ -254,6 +270,9 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 	a.Del(table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if err := a.recordWithdrawal(h); err != nil {
 		return false, err
+	}
+	if hasCustomerCases(a) {
+		return true, cmp.Or(a.dropReason(h.Session, h), a.endAlertReasons(h.Session))
 	}
 	if err := a.dropReason(h.Session, h); err != nil || !h.Approved {
 		return true, err

@@ -280,13 +280,13 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if err := cmp.Or(a.closeEvidence(s), a.dropWalletResponse(s)); err != nil {
 		return err
 	}
+	if err := a.settleVoucher(s); err != nil {
+		return err
+	}
 	if err := a.beginAttempt(s, p.MaxReauthentications, isCharged); err != nil {
 		return err
 	}
 	if err := a.countSubmission(); err != nil {
-		return err
-	}
-	if err := a.settleVoucher(s); err != nil {
 		return err
 	}
 	a.noteSender(s)

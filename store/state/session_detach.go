@@ -117,6 +117,7 @@ func (a *applier) separateFollowers(c *command.Case) error {
 // unfollow makes a case stand on its own.
 func (a *applier) unfollow(f *command.Case) error {
 	if f.State == CaseJoined {
+		a.touchCaseOf(f)
 		return a.queueAlone(f)
 	}
 	f.Follows, f.Separate = "", false

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"errors"
-	"slices"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -77,54 +76,6 @@ func (a *applier) chooseFace(s *command.Session) error {
 	return nil
 }
 
-// usesAttempts reports whether a session counts against the person's limit. A picture that a reviewer has asked for is no new attempt.
-func usesAttempts(s *command.Session) bool { return IsReauthentication(s) && !AwaitsRetake(s) }
-
-// beginAttempt counts the submission of a re-authentication against the person's limit. It counts before the result is
-// known, so that parallel sessions gain nothing. isCharged means that its selfie has been counted on arrival.
-func (a *applier) beginAttempt(s *command.Session, limit uint32, isCharged bool) error {
-	if !usesAttempts(s) || a.isSubmittedByNode(s) { // no limit may keep an attack from being decided
-		return nil
-	}
-	if err := a.chooseFace(s); err != nil || isCharged {
-		return err
-	}
-	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
-	if err != nil {
-		return err
-	}
-	if u.Reauthentications >= cmp.Or(limit, DefaultMaxReauthentications) {
-		return rule.Refuse(TooManyAttempts)
-	}
-	u.Reauthentications++
-	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
-}
-
-// ReasonNoConnector is the reason of a session that goes to review because a connector did not answer.
-const ReasonNoConnector = "connector.unavailable"
-
-// sinceFreeOutages is the version from which a connector's outage costs no attempt.
-const sinceFreeOutages = 6
-
-// settleAttempts updates a person's count when a session ends. The approval of their face clears it. A failure, which
-// compared nothing, gives its attempt back, and so does a matching face that lacks only a connector's answer.
-func (a *applier) settleAttempts(s *command.Session) error {
-	isOutage := s.State == InReview && !rule.IsLegacy(a, sinceFreeOutages) &&
-		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
-	approved, failed := s.State == Approved && NeedsSelfie(s.Kind) && !LacksSignedFace(s), (s.State == Failed || isOutage) && IsReauthentication(s)
-	if (!approved && !failed) || rule.IsLegacy(a, sinceKinds) {
-		return nil
-	}
-	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
-	if err != nil || u.Reauthentications == 0 {
-		return err
-	}
-	if u.Reauthentications--; approved {
-		u.Reauthentications = 0
-	}
-	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
-}
-
 // requireApprovedFace refuses the approval of a re-authentication whose face is not on file any more, or whose customer is not clear.
 func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 	if !IsReauthentication(s) {
@@ -182,21 +133,6 @@ func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) err
 		return rule.Refuse(Malformed)
 	}
 	return a.requireApprovedFace(s) // it has no name to screen
-}
-
-// unlockSubject gives a person all attempts at re-authentication back.
-func (a *applier) unlockSubject(p *command.UnlockSubject) error {
-	u, err := loadFirstSubject(a, a.Tenant, p.Subject)
-	switch {
-	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
-		return rule.Refuse(NoSubject)
-	case err != nil:
-		return err
-	case u.ErasedNs != 0:
-		return rule.Refuse(SubjectErased)
-	}
-	u.Reauthentications, a.Answer.Id = 0, p.Subject
-	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // extendsRetention reports whether a session can move the start of a person's retention periods. Anybody can attempt a

@@ -33,6 +33,7 @@ func (a *applier) linkSubject(subject, other string) error {
 		return rule.Refuse(Malformed)
 	}
 	u.Person = PersonID(first)
+	a.touchCase(touchedCase{tenant: a.Tenant, subject: subject}) // each of the two may have a case
 	a.Put(table.Links, table.Key(a.Tenant, u.Person, subject), nil)
 	if err := a.moveHolds(subject, u.Person); err != nil {
 		return err

@@ -125,7 +125,7 @@ var kinds = map[Kind]struct {
 	TriesUsedUp:     {409, "No attempts are left for this evidence", "start a new session"},
 	NoFaceOnFile:    {409, "The customer has no verified face on file", "verify the customer with a session of the kind identity"},
 	TooManyAttempts: {409, "The customer has no attempts at re-authentication left",
-		"verify the customer with a session of the kind identity, or have a reviewer unlock them ('gatehouse subject unlock')"},
+		"let the customer try at the counter, or have a reviewer decide their case or unlock them ('gatehouse subject unlock')"},
 	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},
 	KeyReused:       {422, "The idempotency key was used for another request", "use a new key for a new request"},
 	SetUpAlready:    {409, "The cluster is already set up", "use an administrator's credential"},

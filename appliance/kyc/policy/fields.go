@@ -123,7 +123,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),
-			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
+			Help: "After this many without an approval, the customer gets a case, and can pass only at the counter until it is decided."},
 		{Path: "reauthentication/imported_faces", Label: "Re-authenticate against imported faces", Inputs: toggle,
 			Help: "An imported customer passes with a selfie that matches the photograph or scan from your files. Changing this needs four eyes."},
 		{

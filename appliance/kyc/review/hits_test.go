@@ -82,18 +82,18 @@ func TestHitOfAnotherSession(t *testing.T) {
 	b.Approve(b.Officer, other, "confirmed")
 }
 
-// A customer who verifies twice while listed as a PEP has one case, whose approval covers both sessions.
+// A customer who has verified twice and is then listed as a PEP has one case, whose approval covers both sessions.
 func TestCustomerHasOneCase(t *testing.T) {
 	b := banktest.New(t)
-	b.Onboard("K-1", emeka)
-	b.ActivateList(banktest.Entry("w-1", emeka, "PEP"))
 	first, second := b.Onboard("K-1", emeka), b.Onboard("K-1", emeka)
-	require.Equal(t, first.Case, second.Case, "case of the second session")
+	b.ActivateList(banktest.Entry("w-1", emeka, "PEP"))
+	require.Equal(t, b.Case(first).ID, b.Case(second).ID, "case of the second session")
 	c := b.Case(second)
 	assert.Equal(t, state.QueueCompliance, c.Desk, "queue")
 	assert.EqualValues(t, 3, c.Triage.Priority, "priority")
 	assert.Equal(t, []string{"screening.pep"}, c.Reasons, "reasons")
-	_, err := b.Reviews.Claim(t.Context(), b.Officer, state.CaseID(second.Id), nil)
+	require.Len(t, c.Followers, 1, "the sessions that follow")
+	_, err := b.Reviews.Claim(t.Context(), b.Officer, state.CaseID(c.Followers[0]), nil)
 	kyctest.WantProblem(t, err, problem.CaseClosed)
 
 	b.Judge(b.Officer, second, "w-1", "false_positive")

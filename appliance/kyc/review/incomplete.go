@@ -12,33 +12,31 @@ import (
 
 // checkComplete refuses to approve a session that its customer has not finished. It may have a case only for its finding, or have
 // got new pictures that were never compared with anything.
-func (s *Service) checkComplete(ctx context.Context, tenant string, sessions []string) error {
-	for _, id := range sessions {
-		row, err := s.store.Session(tenant, id)
-		if err != nil {
-			return err
-		}
-		if state.IsIncomplete(row) {
-			return problem.New(problem.EvidenceMissing, "the customer has not sent all pictures, so session %s cannot be approved", id).
-				WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
-		}
+func (s *Service) checkComplete(ctx context.Context, tenant, id string) error {
+	row, err := s.store.Session(tenant, id)
+	if err != nil {
+		return err
+	}
+	if state.IsIncomplete(row) {
+		return problem.New(problem.EvidenceMissing, "the customer has not sent all pictures, so session %s cannot be approved", id).
+			WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
+	}
 
-		if err := s.checkWallet(ctx, row); err != nil {
-			return err
-		}
+	if err := s.checkWallet(ctx, row); err != nil {
+		return err
+	}
 
-		hasUnchecked, err := s.hasUncheckedPictures(row)
-		if err != nil {
-			return err
+	hasUnchecked, err := s.hasUncheckedPictures(row)
+	if err != nil {
+		return err
+	}
+	if hasUnchecked {
+		advice := "ask for new pictures again, or reject the session as withdrawn"
+		if state.AwaitsRetake(row) {
+			advice = "wait until the customer submits them, or the case returns to the queue"
 		}
-		if hasUnchecked {
-			advice := "ask for new pictures again, or reject the session as withdrawn"
-			if state.AwaitsRetake(row) {
-				advice = "wait until the customer submits them, or the case returns to the queue"
-			}
-			return problem.New(problem.EvidenceMissing, "the customer has not finished the retake, so the new pictures of session %s are unchecked", id).
-				WithAdvice(advice)
-		}
+		return problem.New(problem.EvidenceMissing, "the customer has not finished the retake, so the new pictures of session %s are unchecked", id).
+			WithAdvice(advice)
 	}
 	return nil
 }

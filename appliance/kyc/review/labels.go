@@ -164,6 +164,8 @@ func ShortReason(code string) string {
 		return "Opened by compliance"
 	case state.ReasonAccount:
 		return "Account without an approval"
+	case state.ReasonLocked:
+		return "Failed re-authentications"
 	case state.ReasonCorrection:
 		return "Correction"
 	case state.ReasonAppealed:

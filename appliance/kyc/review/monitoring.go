@@ -19,6 +19,10 @@ func (s *Service) annotate(cases ...*Case) error {
 		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
 		c.AlertsOf = row.AlertsOf
 		c.Replaced = state.Pictures(append(records.SetAsideEvidence(row), c.Earlier...))
+		c.DecidedBy, err = state.Read(s.store.State, func(v *state.View) ([]*command.Step, error) { return v.DecidingVotes(c.Case) })
+		if err != nil {
+			return err
+		}
 		if err := s.markNotJoined(c, nil); err != nil {
 			return err
 		}

@@ -67,6 +67,8 @@ type Case struct {
 	Remarks []Comment
 	// Followers holds the customer's other sessions that the case decides. Only Get sets it.
 	Followers []string
+	// DecidedBy holds the votes that have decided the case, which are another's if it has followed that.
+	DecidedBy []*command.Step
 	// Diligence holds the enhanced due diligence of each step. Only Get sets it.
 	Diligence []string
 	// NotJoined says why an approval as the same person on file has joined nobody.
@@ -276,7 +278,7 @@ func (s *Service) CaseOf(c access.Caller, of string) (*Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	if out.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil {
+	if out.Followers, err = s.decidedWith(row); err != nil {
 		return nil, err
 	}
 	out.Notes, out.Diligence = make([]string, len(out.Steps)), make([]string, len(out.Steps))

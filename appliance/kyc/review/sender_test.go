@@ -63,10 +63,10 @@ func onboardAs(b *banktest.Bank, by access.Caller, p banktest.Person) *session.S
 
 func TestSenderHasNoVoteThroughAJoinedCase(t *testing.T) {
 	b := banktest.New(t)
-	b.ActivateList(banktest.Entry("1", banktest.Emeka, "pep"))
 	first := b.Onboard("K-1", banktest.Emeka)
 	own := onboardAs(b, b.Officer, banktest.Emeka)
-	require.Equal(t, first.Case, own.Case, "the case that decides the officer's own session")
+	b.ActivateList(banktest.Entry("1", banktest.Emeka, "pep"))
+	require.Equal(t, first.Id, b.Case(own).Session, "the case that decides the officer's own session")
 
 	cleared := review.Judgement{List: banktest.List, Entry: "1", Judgement: "false_positive", Rationale: "another person"}
 	_, err := b.Reviews.Judge(t.Context(), b.Officer, b.Claim(b.Officer, first), cleared, nil)

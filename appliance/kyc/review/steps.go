@@ -108,17 +108,22 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkMonitoringReason(row, d.Reason); err != nil {
+	if err := cmp.Or(s.checkMonitoringReason(row, d.Reason), checkLockedOutcome(row, d.Outcome)); err != nil {
 		return nil, err
 	}
 	for {
 		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason, Location: command.NewLocation(s.store.Here())}
-		if p.Followers, err = s.followersFor(ctx, row, d.Outcome); err != nil { // first, so that their hits are checked
+		if p.Followers, err = s.decidedWith(row); err != nil { // first, so that their hits are checked
 			return nil, err
+		}
+		if d.Reason == state.ReasonOtherPerson {
+			if p.Replayed, err = s.standing.ShowsVictim(ctx, c.Tenant, row.Session); err != nil {
+				return nil, err
+			}
 		}
 		if d.Outcome == state.Approved {
 			p.EarlierHolder = d.EarlierHolder
-			if err := s.checkComplete(ctx, c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
+			if err := s.checkComplete(ctx, c.Tenant, row.Session); err != nil {
 				return nil, err
 			}
 			if err := s.checkListGate(ctx, c.Tenant, row); err != nil {
@@ -163,13 +168,18 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	}
 }
 
-// followersFor returns the sessions that follow a case. For a rejection, it leaves out other people's, as weigh does for an approval.
-func (s *Service) followersFor(ctx context.Context, c *command.Case, outcome string) ([]string, error) {
-	followers, err := s.store.Followers(c.Tenant, c.Session)
-	if err != nil || outcome == state.Approved {
-		return followers, err
+// decidedWith returns the customer's other sessions that a case decides.
+func (s *Service) decidedWith(c *command.Case) ([]string, error) {
+	return state.Read(s.store.State, func(v *state.View) ([]string, error) { return v.DecidedWith(c.Tenant, c.Session) })
+}
+
+// checkLockedOutcome refuses to reject a customer because somebody has failed to re-authenticate as them.
+func checkLockedOutcome(c *command.Case, outcome string) error {
+	if outcome == state.Approved || c.State != state.CaseOpen || !slices.Equal(c.Reasons, []string{state.ReasonLocked}) {
+		return nil
 	}
-	return s.standing.RejectedWith(ctx, c.Tenant, c.Session, followers)
+	return problem.New(problem.BadValue, "this case is only about failed re-authentications, and a rejection would revoke the customer's approval").
+		WithField("outcome").WithAdvice("approve it to unlock the customer, or escalate it; to revoke the approval, reopen it first")
 }
 
 // weigh asks the standing about an approval. A caller who has not claimed the case is told that first.
@@ -360,9 +370,11 @@ func (s *Service) caseStateError(c access.Caller, of string, t command.Type, err
 	case row.State == state.CaseWaiting:
 		return problem.New(problem.CaseClosed,
 			"the case is waiting for new pictures").WithAdvice("wait until they are here; if none come, the case returns to the queue")
+	case row.State == state.CaseDecided && len(votes) == 0 && row.Follows != "":
+		return problem.New(problem.CaseClosed, "the case was decided with case %s of the same customer", state.CaseID(row.Follows)).
+			WithAdvice("reopen it to decide it again")
 	case row.State == state.CaseDecided && len(votes) == 0:
-		return problem.New(problem.CaseClosed,
-			"the case is closed: the customer no longer matches any screening list, or its finding was dismissed").WithAdvice("reopen it to decide it yourself")
+		return problem.New(problem.CaseClosed, "the case has closed by itself, because its last reason has ended").WithAdvice("reopen it to decide it yourself")
 	case row.State == state.CaseDecided && t != command.Type_REOPEN_CASE:
 		return problem.New(problem.CaseClosed, "the case is already %s", votes[len(votes)-1].Outcome).WithAdvice("reopen it to decide it again")
 	case row.State == state.CaseOpen && t == command.Type_REOPEN_CASE:

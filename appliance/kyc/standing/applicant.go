@@ -38,13 +38,11 @@ type Applicant struct {
 	// HasSignedFace means that the selfie matches the portrait in a wallet's credential.
 	HasSignedFace bool
 
-	facts       person.Facts
-	read        []person.Identity // from the document
-	presented   [][]byte          // the one of Documents that an approval would accept
-	numbers     [][]byte          // its indexes among the numbers of imported customers
-	with        []*proposed       // by other sessions that the same decision would approve first
-	decidedWith []string          // the sessions that share its case
-	typed       int               // how often typing has changed the identity
+	facts     person.Facts
+	read      []person.Identity // from the document
+	presented [][]byte          // the one of Documents that an approval would accept
+	numbers   [][]byte          // its indexes among the numbers of imported customers
+	typed     int               // how often typing has changed the identity
 	// compared holds the comparisons with faces on file, so that a repeated assessment decodes no picture.
 	compared map[comparedFace]*measurement.KnownFace
 	// standing is that of the session's subject when the sum of their revisions was standingSum.

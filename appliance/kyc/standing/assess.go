@@ -173,7 +173,7 @@ func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
 		return err
 	}
 	r.Delisted = delisted
-	if state.IsReauthentication(x) && r.own[0].onlyStrangersAlerted {
+	if state.IsReauthentication(x) { // the customer's status says what their alerts mean
 		return nil
 	}
 	// No approval accepts a true match that is delisted, so another person's on that entry would hold them for good.
@@ -196,14 +196,13 @@ func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
 				return err
 			}
 
-			isSpared := len(o.keys) == 0
-			if !isSpared && state.IsReauthentication(r.applicant.Session) {
-				if isSpared, err = s.sparesReauthentication(r, f); err != nil {
+			objects := len(o.keys) > 0
+			if objects && state.IsReauthentication(r.applicant.Session) {
+				if objects, err = s.stopsReauthentication(r, o); err != nil {
 					return err
 				}
-				isSpared = isSpared || o.Victim
 			}
-			if !isSpared {
+			if objects {
 				r.Objections = append(r.Objections, o)
 			}
 		}
@@ -244,12 +243,8 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 			o.keys = append(o.keys, key)
 		}
 	}
-	if len(o.keys) > 0 && sameFace == "" {
+	if len(o.keys) > 0 && sameFace == "" && !state.IsReauthentication(r.applicant.Session) {
 		o.Victim, err = s.isVictim(ctx, r, f, isOwn, hasDocument)
-	}
-	// Until people have looked at an unproven selfie, it may be a replay of this customer.
-	if sameFace != "" && !isOwn && f.Kind == Fraud && !f.Confirmed && !slices.ContainsFunc(f.faces, state.ProvesPresenter) {
-		o.Victim = state.IsReauthentication(r.applicant.Session)
 	}
 	switch o.Text = describe(f, o.Ways); {
 	case f.Kind == Alert && isOwn: // the state knows what its judgements demand
@@ -295,7 +290,7 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 		return false, nil
 	}
 	if f.isReplay() { // an approval that came later may be the replay that has worked
-		return state.IsReauthentication(a.Session) || slices.ContainsFunc(r.own[0].OnFile, func(x *command.Session) bool { return x.Id < f.row.Origin }), nil
+		return slices.ContainsFunc(r.own[0].OnFile, func(x *command.Session) bool { return x.Id < f.row.Origin }), nil
 	}
 	if known := r.own[0].faceOnFile(); a.Face == nil && known != nil {
 		onFile, err := s.Faces.SelfieOf(ctx, known)
@@ -309,7 +304,11 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 			return err == nil && !k.Comparison.Match, err
 		}
 	}
-	return isOwn && f.OfStranger || hasDocument && f.session.Marks.GetOtherHolder(), nil
+	// A face that came later, under the reference of a row that has none, is not known to be the customer's.
+	isOnlyARow := state.IsMonitoring(a.Session) && a.Face == nil && !hasDocument
+	cameLater := f.Kind == Fraud && len(f.faces) > 0 && !f.IsImported() && a.Session.Id < f.row.Origin
+	isStrangers := f.OfStranger || (isOnlyARow && cameLater)
+	return (isOwn && isStrangers) || (hasDocument && f.session.Marks.GetOtherHolder()), nil
 }
 
 // joinWays lists what two sessions share, as in "reference, face and document".

@@ -142,7 +142,7 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 	return nil
 }
 
-// recordOf opens the applicant's record, as it is once the sessions before theirs in the same decision are accepted.
+// recordOf opens the applicant's record.
 func (s *Service) recordOf(r *Assessment) (person.Record, error) {
 	x := r.applicant.Session
 	record, err := s.Store.OpenRecord(x.Tenant, r.own[0].Record.Entries)
@@ -151,15 +151,6 @@ func (s *Service) recordOf(r *Assessment) (person.Record, error) {
 	}
 	if x.Outcome == "" { // a trial of another model pack repeats the rules' decision
 		record = record.Without(x.Id)
-	}
-
-	for _, earlier := range r.applicant.with {
-		if earlier.changes().ReplacesFace() {
-			for _, e := range record.Faces() {
-				e.Replaced = true
-			}
-		}
-		record = record.Append(*earlier.entry)
 	}
 	return record, nil
 }
@@ -279,9 +270,9 @@ func (s *Service) sealChange(tenant string, p *proposed) (*command.PersonChange,
 }
 
 // sumChanges returns the keyed hash that binds a vote to what it accepts. A link is the voter's own answer, and so no part of it.
-func (s *Service) sumChanges(tenant string, all []*proposed) ([]byte, error) {
+func (s *Service) sumChanges(tenant string, p *proposed) ([]byte, error) {
 	accepted := []any{"changes"}
-	for _, p := range all {
+	if p != nil {
 		accepted = append(accepted, p.entry.Session, p.facts, p.own)
 	}
 	encoded, err := json.Marshal(accepted)

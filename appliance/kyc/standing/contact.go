@@ -76,7 +76,7 @@ func (r *Assessment) contacts() (all []contact) {
 			}
 
 			keepsOnlyFindings := x.AlertsOf != "" // of a detached session or an impostor
-			if len(c.ways) > 0 && x.Id != a.Session.Id && !slices.Contains(a.decidedWith, x.Id) && x.State != state.Erased && !keepsOnlyFindings {
+			if len(c.ways) > 0 && x.Id != a.Session.Id && x.State != state.Erased && !keepsOnlyFindings {
 				all = append(all, c)
 			}
 		}

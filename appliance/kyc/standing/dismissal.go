@@ -66,30 +66,29 @@ func (s *Service) ProposedDismissal(f *Finding) (*Dismissal, error) {
 	return &found.All[0], nil
 }
 
-// releaseSharers undoes what the confirmed findings of a person had done to customers, if they have since been dismissed.
+// releaseSharers closes the cases of a person that no finding calls for any more, and those of the customers whom one of the
+// person's findings had reached until it was dismissed or overturned.
 func (s *Service) releaseSharers(ctx context.Context, tenant string, p *Standing) error {
+	var ended []*Finding
 	for _, x := range p.Sessions {
 		row, err := state.Read(s.Store.State, func(v *state.View) (*command.Finding, error) { return v.Finding(x) })
 		if err != nil {
 			return err
 		}
-		if !state.WasConfirmedInError(row) {
-			continue
-		}
-
-		reach := &Finding{Confirmed: true, faces: []*command.Session{x}, documents: x.Marks.GetDocuments()}
-		dismissedNs := row.Dismissals[len(row.Dismissals)-1].AtNs
-		err = s.eachReached(ctx, tenant, p, []*Finding{reach}, func(sharer *Standing) error { return s.release(ctx, sharer, dismissedNs) })
-		if err != nil {
-			return err
+		if state.MayHaveReachedOthers(row) {
+			ended = append(ended, &Finding{Confirmed: true, faces: []*command.Session{x}, documents: x.Marks.GetDocuments()})
 		}
 	}
-	return nil
+
+	release := func(sharer *Standing) error { return s.release(ctx, sharer) }
+	if len(ended) == 0 {
+		return release(p)
+	}
+	return s.eachReached(ctx, tenant, p, ended, release)
 }
 
-// release proposes the release of each session of a customer that a finding had reached before its dismissal, unless another
-// confirmed finding does too. Each has its own command, because an entry can enrol only one customer's face.
-func (s *Service) release(ctx context.Context, p *Standing, dismissedNs int64) error {
+// release proposes the release of each session of a customer that a finding had reached, unless a confirmed one still does.
+func (s *Service) release(ctx context.Context, p *Standing) error {
 	var leaders, followers []*command.Session
 	for _, x := range p.Sessions {
 		if state.IsCleared(x) || !state.IsOnFile(x) {
@@ -99,7 +98,7 @@ func (s *Service) release(ctx context.Context, p *Standing, dismissedNs int64) e
 		switch {
 		case err != nil:
 			return err
-		case !wasReached(x, c, dismissedNs):
+		case !wasReached(x, c):
 		case c.State == state.CaseJoined:
 			followers = append(followers, x)
 		default:
@@ -108,20 +107,20 @@ func (s *Service) release(ctx context.Context, p *Standing, dismissedNs int64) e
 	}
 
 	var failed error
-	for _, x := range slices.Concat(followers, leaders) { // or each follower would enter the queue first
+	for _, x := range slices.Concat(followers, leaders) { // a leader keeps the reason while a follower has it
 		failed = cmp.Or(failed, s.releaseSession(ctx, x))
 	}
 	return failed
 }
 
-// wasReached reports whether a follow-up had given a session's case c, which may be nil, its reason by some time.
-func wasReached(x *command.Session, c *command.Case, ns int64) bool {
-	if !slices.Contains(c.GetReasons(), state.ReasonSharedFinding) {
+// wasReached reports whether only follow-ups have given a session's case c, which may be nil, the reason of a shared finding.
+func wasReached(x *command.Session, c *command.Case) bool {
+	if !slices.Contains(c.GetReasons(), state.ReasonSharedFinding) || c.Disputed {
 		return false
 	}
 
 	hasOtherCause := func(step *command.Step) bool {
-		return step.Reason == state.StepReasonFinding && (step.AtNs > ns || step.By.GetType() != "node")
+		return step.Reason == state.StepReasonFinding && step.By.GetType() != "node"
 	}
 	return !slices.ContainsFunc(state.StepsSinceApproval(x, c), hasOtherCause)
 }

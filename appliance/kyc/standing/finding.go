@@ -48,6 +48,7 @@ type Finding struct {
 	KeptIn                string // the subject of the impostor's own record, if they have one
 
 	tenant     string             // of an alert
+	madeFrom   string             // of a blocklist entry: the session whose face it has, if any
 	key        string             // the same while its strength is, also after a detachment
 	compliance bool               // only compliance may judge it
 	faces      []*command.Session // the sessions whose selfie it is attached to
@@ -78,7 +79,6 @@ func (p *Standing) addAlerts(v *state.View, u *command.Subject) error {
 		return err
 	}
 	p.LastFinding = timeOf(alerts.LatestNs)
-	p.onlyStrangersAlerted = alerts.HasStranger && alerts.LatestNs == 0
 	for _, a := range alerts.Standing {
 		f := &Finding{Kind: Alert, Confirmed: a.Match.GetSame(), Since: timeOf(a.SinceNs), Subject: u.Id, List: a.List, Entry: a.Entry,
 			OfStranger: a.OfStranger, compliance: true, alert: a}
@@ -178,7 +178,7 @@ func (p *Standing) addBlocked(v *state.View, u *command.Subject) error {
 		return err
 	}
 	p.add(&Finding{Kind: Blocklist, Confirmed: true, Since: timeOf(b.CreatedNs), Subject: u.Id, Source: b.Id, key: b.Id, compliance: true,
-		faces: []*command.Session{{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}}})
+		madeFrom: b.Session, faces: []*command.Session{{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}}})
 	return nil
 }
 
@@ -222,6 +222,9 @@ func (s *Service) Reasons(f *Finding) (codes []string, err error) {
 		}
 	}
 	c, err := s.caseOf(f.session)
+	if c.GetState() == state.CaseDecided && c.Follows != "" && len(state.Votes(c)) == 0 { // it was rejected by the votes of that case
+		c, err = s.caseOf(&command.Session{Tenant: c.Tenant, Id: c.Follows})
+	}
 	for _, step := range slices.Backward(c.GetSteps()) {
 		if f.Confirmed && step.Outcome == state.Rejected && state.IsFraud(step.Reason) && !step.Secret {
 			return append([]string{step.Reason}, codes...), nil

@@ -15,22 +15,62 @@ import (
 	"gatehouse/store/state"
 )
 
-func TestCaseNamesARivalAndLeavesItOut(t *testing.T) {
-	b := banktest.New(t)
+// atVersion8 returns a bank whose cluster is not finalised, so that the state still joins applications.
+func atVersion8(t *testing.T) *banktest.Bank {
+	return banktest.Migrated(t, kyctest.NewAt(t, command.OldestServed))
+}
+
+func TestVersion8ReleasesTheApplicationsThatFollowACase(t *testing.T) {
+	b := atVersion8(t)
 	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
 	own := b.Onboard("K-1", emeka)
 	again := b.Onboard("K-1", emeka)
+	require.Equal(t, own.Case, again.Case, "the case that the second application follows")
+	assert.Empty(t, b.Case(own).Followers, "the sessions that the case decides")
+
+	b.Judge(b.Officer, own, "p-1", "false_positive")
+	b.Approve(b.Officer, own, "not_listed")
+	assert.Equal(t, []string{again.Id}, openCases(t, b), "the open cases")
+}
+
+func TestVersion8StillDecidesACustomersApprovalsTogether(t *testing.T) {
+	b := atVersion8(t)
+	first, second := b.Onboard("K-1", emeka), b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	b.Judge(b.Officer, first, "p-1", "false_positive")
+	b.Approve(b.Officer, first, "not_listed")
+	assert.Equal(t, []string{state.Approved, state.Approved}, statesOf(b, first, second), "the sessions")
+}
+
+func TestFinalisingSeparatesApplicationsAndMergesACustomersCases(t *testing.T) {
+	b := atVersion8(t)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	own, again := b.Onboard("K-1", emeka), b.Onboard("K-1", emeka)
+	first, second := b.Onboard("K-2", ingrid), b.Onboard("K-2", ingrid)
+	b.Reopen(first)
+	b.Reopen(second)
+	require.ElementsMatch(t, []string{own.Id, first.Id, second.Id}, openCases(t, b), "the open cases before")
+
+	b.Cluster.Finalise()
+	for range 3 { // each migrates one tenant
+		b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
+	}
+	assert.ElementsMatch(t, []string{own.Id, again.Id, second.Id}, openCases(t, b), "the open cases after")
+}
+
+func TestCaseNamesARival(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	own := b.Onboard("K-1", emeka)
 	forged := b.Onboard("K-1", impostor)
 
 	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(own))
 	require.NoError(t, err)
-	assert.Equal(t, []string{again.Id}, verdict.Followers, "the sessions that the case decides")
 	require.Len(t, verdict.Objections, 1, "objections")
 	assert.Equal(t, forged.Id, verdict.Objections[0].Session, "the session to compare with")
 
 	b.Judge(b.Officer, own, "p-1", "false_positive")
 	approveByTwo(t, b, own, "not_listed")
-	assert.Equal(t, state.Approved, b.State(again), "the customer's second session")
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
@@ -42,19 +82,17 @@ func TestImportedCustomersAlertApprovesNeitherOfTwoFaces(t *testing.T) {
 	b := banktest.New(t)
 	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
 	b.Import(emeka.Row("K-1"))
+	imported := &session.Session{Session: b.Cluster.Session(openCases(t, b)[0])}
 	forged := b.Onboard("K-1", impostor)
 	own := b.Onboard("K-1", emeka)
 
-	require.NotEqual(t, forged.Id, b.Case(forged).Session, "want the imported record to lead the case")
-	b.Judge(b.Officer, forged, "p-1", "false_positive")
-	b.Approve(b.Officer, forged, "not_listed")
+	b.Judge(b.Officer, imported, "p-1", "false_positive")
+	b.Approve(b.Officer, imported, "not_listed")
 	assert.Equal(t, state.InReview, b.State(forged), "the first face")
 	assert.Equal(t, state.InReview, b.State(own), "the second face")
 
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	approveByTwo(t, b, own, "confirmed")
-	sessions := record(t, b, own).Standing.Sessions
-	b.Approve(b.Officer, &session.Session{Session: sessions[len(sessions)-1]}, "confirmed") // the row had no face to tell the forger from
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 }
 
@@ -134,7 +172,7 @@ func TestApplicationInReviewKeepsItsReferenceFromAnotherFace(t *testing.T) {
 func TestDetachingMovesOnlyTheJudgementsOnTheSessionsOwnAlerts(t *testing.T) {
 	for name, detachesLeader := range map[string]bool{"the leader": true, "a follower": false} {
 		t.Run(name, func(t *testing.T) {
-			b := banktest.New(t)
+			b := atVersion8(t)
 			b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions"))
 			leader, follower := b.Onboard("K-1", emeka), b.Onboard("K-1", rafael.WithFaceOf(emeka))
 			b.Judge(b.Officer, leader, "p-1", "false_positive")

@@ -83,7 +83,7 @@ func (s *Service) FollowUpAll(ctx context.Context, tenant string) {
 }
 
 // followUp stores the faces that a person's findings need, and opens a case for each customer who shares one. A session that is
-// decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that were dismissed,
+// decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that have ended,
 // ends the suspicions that a wrong photograph has raised, and gives impostors their records.
 func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowUp) error {
 	p, err := s.Of(tenant, due.Subject)
@@ -276,6 +276,9 @@ func (s *Service) openCase(ctx context.Context, tenant string, shares []Contradi
 		p := &command.FollowUp{Reason: some[0].Reason}
 		if p.Reason == state.ReasonSameFace {
 			p.SameFaceAs = some[0].Session
+		}
+		if f := some[0].Finding; f != nil && f.Kind == Blocklist {
+			p.Blocked = f.Source
 		}
 		for _, c := range some {
 			p.Sessions = append(p.Sessions, c.Approval.Id)

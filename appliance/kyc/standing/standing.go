@@ -35,11 +35,10 @@ type Standing struct {
 	// Original is the victim's session whose finding an impostor's record repeats, until the victim is erased.
 	Original *command.Session
 
-	weighed              map[string]bool // the keys in Past.weighed
-	dismissed            []string        // the sessions whose finding staff have dismissed
-	endedNs              int64           // when the relationship has ended, or 0
-	hasReference         bool
-	onlyStrangersAlerted bool // so no judgement under the reference is about the customer
+	weighed      map[string]bool // the keys in Past.weighed
+	dismissed    []string        // the sessions whose finding staff have dismissed
+	endedNs      int64           // when the relationship has ended, or 0
+	hasReference bool
 }
 
 // Of returns the standing of the person to whom a subject belongs. It reads only that person's rows.

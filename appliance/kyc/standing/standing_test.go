@@ -208,7 +208,7 @@ func TestCustomerWithoutAFaceIsAVictimToo(t *testing.T) {
 	listed := b.Onboard("K-1", ingrid)
 	b.Judge(b.Officer, listed, "w-1", "true_match")
 	b.Reject(b.Officer, listed, state.ReasonListed)
-	assert.Equal(t, state.CaseOpen, b.Case(customer).State, "the customer's case after a listed stranger")
+	assert.Equal(t, state.Approved, b.State(customer), "the customer's state after a listed stranger")
 }
 
 func TestDetachedFindingCanBeAppealed(t *testing.T) {

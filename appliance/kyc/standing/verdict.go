@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -25,11 +26,12 @@ type Verdict struct {
 	// EarlierHolders holds the sessions whose face or document the approval would displace. If there are any, ask the voter what
 	// their holder was.
 	EarlierHolders []string
-	// Followers holds the sessions that follow the case, and that its decision covers.
+	// Followers holds the customer's other approvals, which are in review for as long as the case is open.
 	Followers []string
 
-	proposed            []*proposed
-	changeKeys          []string // see bindByKeys
+	proposed            *proposed // nil if the approval would leave the record as it is
+	unblock             []string  // the blocklist entries that an appeal would end
+	changeKeys          []string  // see bindByKeys
 	bases               []*command.Basis
 	weighed, lookAlikes []string
 	isSwapped           bool
@@ -42,66 +44,96 @@ const (
 		"approving this case does not bring it back, but a new verification of the customer can"
 )
 
-func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
+// AssessCase assesses the first of some sessions, if that is in review. The others follow its case, and add only the confirmed
+// findings that have reached the customer through their face or document. sameAs is a subject that the approval would link it to, or empty.
+func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
 	out := &Verdict{Followers: sessions[1:]}
-	var group []*command.Session
-	err := s.Store.State.View(func(v *state.View) error {
-		for _, id := range slices.Concat(sessions[1:], sessions[:1]) { // the case's own session has the last word
-			x, err := v.Session(tenant, id)
-			if err != nil {
-				return err
-			}
-			if x.State == state.InReview {
-				group = append(group, x)
-			}
+	x, err := state.Read(s.Store.State, func(v *state.View) (*command.Session, error) {
+		x, err := v.Session(tenant, sessions[0])
+		if err == nil && x.State == state.InReview { // before the searches, so that a finding that they miss has changed it
+			out.bases = append(out.bases, v.Basis(tenant, []string{x.Subject}, nil))
 		}
-		if len(group) > 0 { // before the searches, so that a finding that they miss has changed it
-			out.bases = append(out.bases, v.Basis(tenant, []string{group[0].Subject}, nil))
-		}
-		return nil
+		return x, err
 	})
+	if err != nil || x.State != state.InReview {
+		return out, err
+	}
+
+	r, err := s.assessInReview(ctx, x, sameAs)
 	if err != nil {
 		return nil, err
 	}
-	for _, x := range group {
-		a, err := s.applicantOf(ctx, x)
-		if err != nil {
+	for _, id := range out.Followers {
+		if err := s.addFindingsThrough(ctx, out, r, id); err != nil {
 			return nil, err
 		}
-		a.SameAs, a.with = sameAs, out.proposed
-		a.decidedWith = sessions
-		if x.Kind == state.KindDocument {
-			if a, err = s.withPortrait(ctx, a); err != nil {
-				return nil, err
-			}
-		}
-		if err := s.search(ctx, a); err != nil {
-			return nil, err
-		}
-		r, err := s.Assess(ctx, a)
-		if err != nil {
-			return nil, err
-		}
-		if err := cmp.Or(s.checkLateDuplicates(r), s.checkReauthenticatedFace(ctx, r)); err != nil {
-			return nil, err
-		}
-		out.add(r, sessions)
 	}
+	out.add(r, sessions)
 	return out, nil
+}
+
+func (s *Service) assessInReview(ctx context.Context, x *command.Session, sameAs string) (*Assessment, error) {
+	a, err := s.applicantOf(ctx, x)
+	if err != nil {
+		return nil, err
+	}
+	a.SameAs = sameAs
+	if x.Kind == state.KindDocument {
+		if a, err = s.withPortrait(ctx, a); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.search(ctx, a); err != nil {
+		return nil, err
+	}
+
+	r, err := s.Assess(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	return r, cmp.Or(s.checkLateDuplicates(r), s.checkReauthenticatedFace(ctx, r), s.listFailedAttempts(r))
+}
+
+// addFindingsThrough adds to the assessment of a customer's case the confirmed findings that have reached another of their approvals.
+func (s *Service) addFindingsThrough(ctx context.Context, v *Verdict, r *Assessment, session string) error {
+	x, err := s.Store.Session(r.applicant.Session.Tenant, session)
+	if err != nil {
+		return err
+	}
+	c, err := s.caseOf(x)
+	if !slices.Contains(c.GetReasons(), state.ReasonSharedFinding) && !slices.Contains(c.GetReasons(), state.ReasonSameFace) {
+		return err
+	}
+
+	reached, err := s.assessStored(ctx, x)
+	if err != nil {
+		return err
+	}
+	v.addBasis(reached.Basis)
+	for _, o := range reached.Objections {
+		if o.Finding != nil && o.Finding.Confirmed {
+			r.Objections = append(r.Objections, o)
+		}
+	}
+	return nil
+}
+
+func (v *Verdict) addBasis(basis *command.Basis) {
+	if !slices.ContainsFunc(v.bases, func(b *command.Basis) bool { return proto.Equal(b, basis) }) {
+		v.bases = append(v.bases, basis)
+	}
 }
 
 func (v *Verdict) add(r *Assessment, sessions []string) {
 	x := r.applicant.Session
-	if !slices.ContainsFunc(v.bases, func(b *command.Basis) bool { return proto.Equal(b, r.Basis) }) {
-		v.bases = append(v.bases, r.Basis)
-	}
+	v.addBasis(r.Basis)
 	if x.Marks.GetSwapped() {
 		v.isSwapped = true
 		r.Objections = append(r.Objections, Objection{Reason: "selfie.other_person", Text: swappedText + ", so the case cannot be approved with it"})
 	}
 	v.changeKeys = append(v.changeKeys, r.changeKeys()...)
 	if p := r.proposed; p != nil {
-		v.proposed = append(v.proposed, p)
+		v.proposed = p
 		v.EarlierHolders = slices.Concat(v.EarlierHolders, p.replaced, p.changes().EarlierHolders())
 	}
 	if record := r.own[0].Record; record.Entry(x.Id).GetFace() == state.FaceImported && len(record.Faces()) == 0 {
@@ -111,10 +143,16 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		r.Objections = append(r.Objections, Objection{
 			Reason: state.ReasonAppealed,
 			change: person.Appeal,
-			Text:   "this session was rejected, and is open only for its alert; reject it again unless that rejection was wrong",
+			Text:   "this session was rejected; reject it again unless that rejection was wrong",
 		})
 	}
 	for _, o := range r.Objections {
+		if f := o.Finding; f != nil && x.Past.GetRejected() && slices.Contains(sessions, f.madeFrom) {
+			o.Reason = state.ReasonAppealed
+			o.Session = f.madeFrom
+			o.Text = "this very face was put on the blocklist, and an approval removes that entry"
+			v.unblock = append(v.unblock, f.Source)
+		}
 		v.Second = v.Second || o.takesTwo()
 		if o.Reason != screening.HitReason { // the state refuses an approval until compliance has judged the alert
 			v.Compliance = v.Compliance || o.takesCompliance()
@@ -187,11 +225,11 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 			return err
 		}
 	}
-	if err := cmp.Or(s.addChanges(c.Tenant, v, p), s.bindByKeys(x, v, p)); err != nil {
+	if err := cmp.Or(s.addChanges(c.Tenant, v, p), s.bindByKeys(x, v, p), s.keepEarlierVotes(x, v)); err != nil {
 		return err
 	}
 	slices.Sort(v.weighed)
-	p.Followers = v.Followers
+	p.Unblock = slices.Compact(slices.Sorted(slices.Values(v.unblock)))
 	p.Bases = v.bases
 	p.Weighed = slices.Compact(v.weighed)
 	p.Second = v.Second
@@ -199,11 +237,24 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	return nil
 }
 
+// keepEarlierVotes leaves out of a vote the contacts that an earlier approval lacks, such as one of release 0.7.0. A contact takes
+// only one person, so it must not void that vote. It is then not recorded as weighed.
+func (s *Service) keepEarlierVotes(x *command.Session, v *Verdict) error {
+	c, err := s.caseOf(x)
+	v.weighed = slices.DeleteFunc(v.weighed, func(key string) bool {
+		lacksIt := func(vote *command.Step) bool {
+			return vote.Outcome == state.Approved && !slices.Contains(vote.Weighed, key)
+		}
+		return strings.HasPrefix(key, "contact/") && slices.ContainsFunc(state.Votes(c), lacksIt)
+	})
+	return err
+}
+
 // addChanges adds to an approving vote what it would put on the record, and binds it to that.
 func (s *Service) addChanges(tenant string, v *Verdict, p *command.DecideCase) (err error) {
 	p.Changes = nil
-	for _, one := range v.proposed {
-		change, err := s.sealChange(tenant, one)
+	if v.proposed != nil {
+		change, err := s.sealChange(tenant, v.proposed)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -74,7 +75,8 @@ func TestRetakesEndWithTheCustomersAttempts(t *testing.T) {
 		assert.NotEmpty(t, s.Case, "case after the last try")
 	}
 
-	_, err := b.TryCreate(session.Request{Kind: state.KindReauthentication, Reference: "K-1"})
+	remote := &command.Consent{TextVersion: "2026-03", Channel: "app", GivenAtNs: b.Cluster.Now().UnixNano()}
+	_, err := b.Sessions.Create(t.Context(), b.Operator, session.Request{Kind: state.KindReauthentication, Reference: "K-1", Consent: remote}, nil)
 	_ = kyctest.RequireProblem(t, err, problem.TooManyAttempts) // its text does not matter
 }
 

@@ -105,7 +105,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 	if c.Follows != "" {
 		p.Follows = state.CaseID(c.Follows)
 	}
-	switch votes := state.Votes(c.Case); {
+	switch votes := c.DecidedBy; {
 	case c.State == state.CaseOpen:
 		p.Due, p.Late = time.Unix(0, c.DueNs).Sub(v.Now()), c.Late
 	case c.State != state.CaseDecided:

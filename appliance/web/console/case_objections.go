@@ -75,7 +75,7 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 		view := ui.Objection{Title: review.ShortReason(o.Reason), Text: o.Text, Session: opt.Value(o.Session), Entry: opt.Value(o.BlocklistEntry)}
 		view.Topic = string(question.TopicOf(o.Reason))
 		switch {
-		case view.Entry != "":
+		case view.Entry != "" && o.Reason != state.ReasonAppealed:
 			view.Title, view.Topic = "On the blocklist", string(question.Blocklist)
 		case i < len(verdict.Objections) && verdict.Objections[i].OfPhotograph:
 			view.Title, view.Topic = "Imported photograph", string(question.Photograph)

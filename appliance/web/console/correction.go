@@ -45,13 +45,16 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 		return nil
 	}
 
-	reopen := ui.Reopening{Form: newForm(), Task: "reopen", Case: cmp.Or(s.Case, state.CaseID(s.Id))}
+	reopen := ui.Reopening{Form: newForm(), Task: "reopen", Case: state.CaseID(s.Id)}
+	followsCase := s.State == state.InReview && state.ApprovalStands(s.Session) && !state.IsMonitoring(s.Session) && s.Case != reopen.Case
+	isApproved := s.State == state.Approved || followsCase
 	switch {
-	case s.State == state.Approved:
+	case isApproved:
 		reopen.Title = "Revoke the approval"
 		reopen.Text = "This opens a case, in which a rejection revokes the approval. " +
 			"Until then the verification is in doubt, and the customer cannot re-authenticate with it."
 	case s.State == state.Rejected:
+		reopen.Case = cmp.Or(s.Case, reopen.Case)
 		reopen.Title = "Hear an appeal"
 		reopen.Text = "This opens a case, in which you decide again and can enter the right name. Two people must agree, and the customer is screened again."
 	case s.State == state.Monitored && state.IsImported(s.Session):
@@ -64,7 +67,7 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 	default:
 		return nil
 	}
-	if s.State != state.Approved || state.IsReauthentication(s.Session) {
+	if !isApproved || state.IsReauthentication(s.Session) {
 		return []ui.Reopening{reopen}
 	}
 

@@ -246,7 +246,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	out.WithdrawnVotes = opt.Slice(withdrawn)
 	if c.State == state.CaseDecided {
 		out.FindingDismissed = opt.Of(c.LastReason() == state.StepReasonDismissed)
-		out.Review = reviewResponse(state.Votes(c.Case))
+		out.Review = reviewResponse(c.DecidedBy)
 	}
 	out.EarlierPictures = opt.Slice(convertAll(c.Replaced, evidenceResponse))
 	return out

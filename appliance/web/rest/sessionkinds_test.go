@@ -70,7 +70,8 @@ func TestKindsInATestTenant(t *testing.T) {
 			wantFields(t, verify(kind, outcome), "state", outcome, "kind", kind)
 		}
 	}
-	verify("reauthentication", "approved").Refused(t, "too-many-attempts")
+	remote := strings.Replace(appliancetest.RequestOfKind("reauthentication", "anna"), `"branch"`, `"app"`, 1)
+	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(remote)).Refused(t, "too-many-attempts")
 	op.Do(t, "POST", "/v1/subjects/"+subject+"/unlock", nil).Want(t, 403)
 	staff.Do(t, "POST", "/v1/subjects/"+subject+"/unlock", nil).Want(t, 200)
 

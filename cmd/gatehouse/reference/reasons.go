@@ -65,7 +65,8 @@ Every [rule set](configuration.md#rule-set) must enforce these rules. Their own 
 
 An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›. The face of another person's alert or true match gives
 ‹` + state.ReasonSameFace + `›. A case that compliance opens on a decision of the rules has ‹` + state.ReasonDoubted + `› or
-‹` + state.ReasonAppealed + `›. The correction of an approval has ‹` + state.ReasonCorrection + `›.
+‹` + state.ReasonAppealed + `›. The correction of an approval has ‹` + state.ReasonCorrection + `›. A customer whose
+re-authentications have failed too often has ‹` + state.ReasonLocked + `›.
 An account that is reported for an applicant who was never accepted has ‹` + state.ReasonAccount + `›.`)
 	writeRules(p, rules, english, slices.Concat(supplied, rules.DescribeImplicit(), standingReasons()))
 

@@ -33,7 +33,7 @@ func (m *merger) mergeDetachments() error {
 		}
 		m.report.add(sessionDetached, s.Tenant, s.Id, "The session stays detached, and its alerts stay in their own record.")
 		a := m.newEdit(s.Tenant)
-		err = errors.Join(a.RepeatDetachment(s), m.keepSuccessor(a, successors[s.Id]), m.flush(a))
+		err = errors.Join(a.RepeatDetachment(s), m.keepSuccessor(a, successors[s.Id]), a.SettleCases(), m.flush(a))
 	}
 	return err
 }
@@ -107,7 +107,7 @@ func (m *merger) mergeUnlinks() error {
 			return db.CorruptRowError(table.Links, k, err)
 		}
 		m.report.add(subjectUnlinked, u.Tenant, u.Id, "The subject stays separate from "+first.Id+".")
-		return errors.Join(a.Separate(u, first), m.flush(a))
+		return errors.Join(a.Separate(u, first), a.SettleCases(), m.flush(a))
 	})
 }
 

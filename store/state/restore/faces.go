@@ -51,5 +51,5 @@ func (m *merger) retireFaces(tenant, subject string) error {
 			return err
 		}
 	}
-	return errors.Join(a.Question(disputed), m.flush(a))
+	return errors.Join(a.Question(disputed), a.SettleCases(), m.flush(a))
 }

@@ -21,6 +21,7 @@ const (
 	Reopened   Topic = "reopened"
 	Corrected  Topic = "corrected"
 	Account    Topic = "account"
+	Locked     Topic = "locked"
 	SetAside   Topic = "aside"
 	Blocklist  Topic = "blocklist"
 	Finding    Topic = "finding"
@@ -73,6 +74,9 @@ func All() []Question {
 		{Account, "The bank has an account for this applicant, but has never accepted them. Is that cleared up?", []Answer{
 			{"confirmed", "Yes, it is closed, or blocked until they are verified"},
 			{NotEstablished, "No"},
+		}},
+		{Locked, "Too many re-authentications have failed. May this customer try again away from the counter?", []Answer{
+			{"confirmed", "Yes, I have looked at the attempts"},
 		}},
 		{SetAside, "Is the document that was sent first genuine, and this person’s own?", []Answer{
 			{"same_person", "Yes"},
@@ -151,6 +155,8 @@ func TopicOf(code string) Topic {
 		return Corrected
 	case is(state.ReasonAccount):
 		return Account
+	case is(state.ReasonLocked):
+		return Locked
 	case is("document.set_aside"):
 		return SetAside
 	case is("blocklist", "duty.blocklist"):

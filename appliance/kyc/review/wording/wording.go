@@ -99,8 +99,12 @@ func Step(action, outcome, reason string) string {
 		return "has since withdrawn this vote: " + Step(state.StepDecide, outcome, reason)
 	case reason == state.StepReasonCorrection:
 		return "opened a correction of the name or the date of birth"
-	case reason == state.StepReasonDismissed:
-		return "closed the case: its finding was dismissed as an error"
+	case slices.Contains([]string{state.StepReasonDismissed, state.StepReasonWithdrawn, state.StepReasonUnlocked, state.StepReasonEnded}, reason):
+		return "closed the case: " + ClosedBecause(reason)
+	case reason == state.StepReasonLocked:
+		return "opened the case: too many re-authentications have failed"
+	case reason == state.StepReasonFollows:
+		return "returned this verification to review, because the customer has a case"
 	}
 
 	text := lookup([]Label{{state.StepDecide, State(outcome)}, {state.StepEscalate, "escalated to compliance"}, {state.StepReopen, "reopened the case"},
@@ -128,8 +132,13 @@ func Step(action, outcome, reason string) string {
 
 // ClosedBecause says why a case has ended without a vote. reason is that of its last step, if it has any.
 func ClosedBecause(reason string) string {
-	if reason == state.StepReasonDismissed {
-		return "the finding that had opened it was dismissed as an error"
+	switch reason {
+	case state.StepReasonDismissed:
+		return "the finding that had opened it was dismissed, overturned or removed"
+	case state.StepReasonUnlocked:
+		return "the customer was unlocked"
+	case state.StepReasonEnded:
+		return "no reason was left for it"
 	}
 	return "the list entries of its alerts were removed or changed"
 }

@@ -37,11 +37,16 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 	}
 	return s.store.State.View(func(v *state.View) error {
 		used, err := v.Reauthentications(tenant, known[0].Id)
-		if err == nil && used >= limit {
+		if err == nil && used >= limit && !(r.isAtCounter() && v.HasSafeDefaults()) {
 			return proposal.Refusal(state.TooManyAttempts)
 		}
 		return err
 	})
+}
+
+// isAtCounter reports whether the caller claims that the customer is with them. The submission shows whether they may vouch for that.
+func (r Request) isAtCounter() bool {
+	return r.Ticket == nil && (r.Attended || r.Consent.GetChannel() == state.ChannelBranch)
 }
 
 // isOnlyMonitored reports whether a person has nothing but a monitoring record, of which a branch must not learn. With imported,
@@ -88,7 +93,7 @@ func (s *Service) maxReauthentications(tenant string) (uint32, error) {
 	return p.Settings.MaxReauthentications(), nil
 }
 
-// Unlock gives a customer all attempts at re-authentication back.
+// Unlock gives a customer all attempts at re-authentication back, and closes the case that their failures have opened.
 func (s *Service) Unlock(ctx context.Context, c access.Caller, subject string) error {
 	e := proposal.Event(c, audit.SubjectUnlock, "subject", subject)
 	e.Subject = subject

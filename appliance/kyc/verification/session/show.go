@@ -129,10 +129,9 @@ func (s *Service) CaseVotes(tenant, session string) (id string, votes []*command
 		if err != nil {
 			return err
 		}
-		if id = state.DecidingCaseID(c); c.State == state.CaseDecided {
-			votes = state.Votes(c)
-		}
-		return nil
+		id = state.DecidingCaseID(c)
+		votes, err = v.DecidingVotes(c)
+		return err
 	})
 	return id, votes, err
 }

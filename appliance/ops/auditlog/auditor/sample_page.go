@@ -146,7 +146,9 @@ func describeStep(f *sample.File, l *audit.Leaf) string {
 			text += ". That decided it"
 		}
 		return text
-	case l.Action == audit.ReviewSettle || l.Action == audit.ReviewClose:
+	case l.Action == audit.ReviewClose:
+		return "closed it as " + outcome + ", because its last reason had ended: " + l.Reason
+	case l.Action == audit.ReviewSettle:
 		return "closed it as " + outcome + ", following another decision: " + l.Reason
 	}
 	return ""
