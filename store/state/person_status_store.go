@@ -304,18 +304,19 @@ func (c *checker) checkStatuses(tenant string) error {
 		if u == nil || (u.Status == "" && !isMigrated) || !IsLivePerson(c, u) {
 			return nil
 		}
-		first := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, PersonID(u))
-		if first == nil {
-			return nil
+		at := table.DescribeRow(table.Subjects, k)
+		if u.Person != "" {
+			first := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, u.Person)
+			return c.Expect(first == nil || u.Status == first.Status, "subject", at, "the stored status is not that of the subject's person")
 		}
-		computed, err := computeStatus(c, first)
+		computed, err := computeStatus(c, u)
 		if err != nil {
-			return nil //nolint:nilerr // the check of the damaged row reports it
+			return c.AddFinding("subject", at, "the status cannot be computed: %v", err)
 		}
 
-		at, want := table.DescribeRow(table.Subjects, k), computed.after(first.Status)
+		want := computed.after(u.Status)
 		return cmp.Or(
 			c.Expect(u.Status == want, "subject", at, "the stored status is %q, but the person's rows give %q", u.Status, want),
-			c.Expect(computed.unexplained == "" || awaitsFollowUp(c, first), "subject", at, "the customer is held, and no case says why"))
+			c.Expect(computed.unexplained == "" || awaitsFollowUp(c, u), "subject", at, "the customer is held, and no case says why"))
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 // told returns the statuses that a webhook has been told, each with its subject.
@@ -52,6 +53,44 @@ func TestEachChangeOfAStatusSendsOneEvent(t *testing.T) {
 
 	w.ok(w.erase("sub_1"))
 	assert.Empty(t, w.statusOf("sub_1"), "the status of an erased person")
+}
+
+func TestLinkedReferencesShareTheStatus(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.decided("ses_1", "sub_1", "anna")
+	w.ok(w.addWebhook("whk_1", state.EventStatusChanged))
+	w.filled(state.KindIdentity, "ses_2", "anna again")
+	w.ok(w.submit("ses_2"))
+	approval := w.complete("ses_2", 1, state.Approved)
+	p := decoded[command.Complete](t, approval)
+	p.SameAs = "sub_1"
+	w.ok(w.with(approval, p, "ses_2", "sub_ses_2"))
+
+	w.ok(w.relation("sub_ses_2", state.RelationshipEnded, w.now))
+	w.ok(w.unlink("sub_ses_2"))
+	assert.Equal(t, []string{"sub_ses_2 clear", "sub_1 ended", "sub_ses_2 ended", "sub_ses_2 clear"}, w.told("whk_1"), "events")
+	w.sound()
+}
+
+func TestRestoreTellsOfTheStatusThatItChanges(t *testing.T) {
+	begin := func() *world {
+		w := foundedAt(t, command.Version)
+		w.decided("ses_1", "sub_ses_1", "anna")
+		w.decided("ses_2", "sub_ses_2", "berta")
+		w.ok(w.addWebhook("whk_1", state.EventStatusChanged))
+		return w
+	}
+	restored, newest := begin(), begin()
+	newest.ok(newest.reopenCase("ses_1", "carla"))
+	require.Equal(t, []string{"sub_ses_1 held"}, newest.told("whk_1"), "events before the restore")
+
+	_, err := restore.MergeNewest(restored.s, newest.s)
+	require.NoError(t, err, "restoring")
+	told := restored.told("whk_1")
+	require.NotEmpty(t, told, "events after the restore")
+	assert.Equal(t, "sub_ses_1 clear", told[len(told)-1], "the last event")
+	assert.NotContains(t, told, "sub_ses_2 clear", "events")
+	restored.sound()
 }
 
 func TestReauthenticationInProgressFailsOnceTheCustomerIsNotClear(t *testing.T) {
