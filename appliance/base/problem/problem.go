@@ -123,7 +123,7 @@ var kinds = map[Kind]struct {
 	TicketInvalid:   {401, "The capture link or its token is not valid", "ask the bank for a new link"},
 	EvidenceMissing: {409, "Evidence is missing", "upload the missing evidence and submit again"},
 	TriesUsedUp:     {409, "No attempts are left for this evidence", "start a new session"},
-	NoFaceOnFile:    {409, "The customer has no verified face on file", "verify the customer with a session of the kind identity"},
+	NoFaceOnFile:    {409, "The customer cannot be re-authenticated", "verify the customer with a session of the kind identity"},
 	TooManyAttempts: {409, "The customer has no attempts at re-authentication left",
 		"let the customer try at the counter, or have a reviewer decide their case or unlock them ('gatehouse subject unlock')"},
 	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},
