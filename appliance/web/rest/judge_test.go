@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
 
 // Compliance sees a true match in later cases and in the history. The branch does not see it.
@@ -91,13 +92,15 @@ func TestJoinedPEPCaseInResponses(t *testing.T) {
 	t.Parallel()
 	home, op := newOperator(t)
 	officer := home.Key(t, access.Compliance)
+	selfie := appliancetest.Evidence(t).Selfie
+	first := state.CaseID(verifySelfie(t, op, "K-1", selfie).Text(t, "id"))
+	session := verifySelfie(t, op, "K-1", selfie).Text(t, "id")
+	second := state.CaseID(session)
 	file := appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte("id,type,name,category\nw-1,person,Emeka Zoltowska,PEP\n")}
 	var l listAnswer
 	officer.Do(t, "POST", "/v1/lists", appliancetest.Form(t, file, appliancetest.Part{Name: "list", Bytes: []byte("watch")})).Want(t, 201).JSON(t, &l)
 	officer.Do(t, "POST", "/v1/lists/watch/activate", l.versionBody()).Want(t, 200)
-	selfie := appliancetest.Evidence(t).Selfie
-	first := state.CaseID(verifySelfie(t, op, "K-1", selfie).Text(t, "id"))
-	second := state.CaseID(verifySelfie(t, op, "K-1", selfie).Text(t, "id"))
+	testwait.Until(t, func() bool { return sessionAs(t, op, session).State == state.InReview }, func() string { return "the session is not in review" })
 	wantFields(t, officer.Do(t, "GET", "/v1/cases/"+second, nil, purpose), "state", "waiting", "follows", first)
 	assert.Equal(t, []string{"screening.pep", "screening.hit"}, decodeCase(t, postToCase(t, officer, first, "claim", nil)).Reasons, "reasons")
 
