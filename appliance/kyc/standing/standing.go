@@ -75,7 +75,25 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil
 	}
-	return p, errors.Join(p.addAlerts(v, u), p.addFraud(v), p.addBlocked(v, u))
+	return p, errors.Join(p.addAlerts(v, u), p.addFraud(v), p.addBlocked(v, u), p.rateReached(v))
+}
+
+// rateReached makes the risk high while a confirmed finding has an approval in review. The doubt that it passes on does not show that
+// if the approval had one already, or if people have approved another of the customer's sessions.
+func (p *Standing) rateReached(v *state.View) error {
+	for _, x := range p.Sessions {
+		if !state.HasUndecidedCase(x) || !state.ApprovalStands(x) {
+			continue
+		}
+		c, err := v.Case(x.Tenant, x.Id)
+		if err != nil && !errors.Is(err, state.ErrNotFound) {
+			return err
+		}
+		if slices.Contains(c.GetReasons(), state.ReasonSharedFinding) {
+			p.MinRisk = ruleset.HighRisk
+		}
+	}
+	return nil
 }
 
 func (p *Standing) findOnFile() {
