@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -78,7 +77,7 @@ var actions = []action{
 	{5, "DAYS days pass", (*world).wait, ""},
 	{3, "a backup is made", (*world).backUp, ""},
 	{4, "the BACKUP is restored", (*world).restore, ""},
-	{2, "the UPGRADE is finalised", (*world).finalise, "finaliseVersion"},
+	{12, "the UPGRADE is finalised", (*world).finalise, "finaliseVersion"},
 }
 
 // step is a parsed sentence.
@@ -115,7 +114,7 @@ var sessionWords = map[string]func(*model, *visit) bool{
 	"CASE":    func(_ *model, v *visit) bool { return v.state == state.InReview },
 	"ALERTED": func(_ *model, v *visit) bool { return v.state == state.InReview && v.hasAlertCase },
 	"DECIDED": func(_ *model, v *visit) bool {
-		return v.state == state.Approved || v.state == state.Rejected || v.isImportedFace() || v.application != nil
+		return v.state == state.Approved || v.state == state.Rejected || (v.state == state.Monitored && v.faceFrom != nil) || v.application != nil
 	},
 	"VOTED":    func(_ *model, v *visit) bool { return v.queued && len(v.voters) > 0 },
 	"SUSPECT":  func(m *model, v *visit) bool { return len(m.dismissibleIn(v)) > 0 },
@@ -224,7 +223,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 		return name
 	case "CUSTOMER":
 		for _, v := range w.visits {
-			add(v.reference, (v.wasAccepted() || v.wasPictured) && strings.Contains(habit.references, v.reference))
+			add(v.reference, some(w.entriesOf(v), func(e *entry) bool { return e.face != "" }) && strings.Contains(habit.references, v.reference))
 		}
 	case "LISTED", "UNLISTED":
 		add(who, (topics[who] != "" || who == "impostor") && w.listed[who] == (placeholder == "LISTED"))
@@ -243,7 +242,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 	case "BACKUP":
 		add("backup", w.backup != nil)
 	case "UPGRADE":
-		add("upgrade", w.version < command.Version)
+		add("upgrade", !w.isFinalised())
 	default:
 		return a.pick(choices[placeholder])
 	}

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/access"
@@ -67,6 +68,38 @@ func selfiePicture(word string) banktest.Picture {
 	return passports[name].Selfie().With(faults[fault])
 }
 
+// genuine holds the passports that say who their carriers are.
+var genuine = strings.Fields(`emeka emeka-renewed emeka-respelled emeka-aadhaar emeka-ktp ingrid ingrid-renewed twin lookalike impostor
+	listed listed-renewed listed-aadhaar listed-ktp`)
+
+// innocentFaults holds what can be wrong with an honest customer's pictures.
+var innocentFaults = []string{"", "blurred", "expired", "doubtful", "dim", "chipped", "signed", "registered"}
+
+// carrierOf returns who has sent their own passport, their own selfie or both, or "" if the pictures are anything else.
+func carrierOf(passport, selfie string) string {
+	document, documentFault, _ := strings.Cut(passport, "/")
+	face, selfieFault, _ := strings.Cut(selfie, "/")
+	carrier, _, _ := strings.Cut(document, "-")
+	switch {
+	case !slices.Contains(innocentFaults, documentFault), !slices.Contains(innocentFaults, selfieFault):
+		return ""
+	case document == "":
+		return face
+	case !slices.Contains(genuine, document), face != "" && face != carrier:
+		return ""
+	}
+	return carrier
+}
+
+// cameFrom notes who has sent a visit's pictures, its row or its typed identity. All must be one person's own.
+func (v *visit) cameFrom(carrier string) {
+	v.isTainted = v.isTainted || carrier == "" || (v.carrier != "" && v.carrier != carrier)
+	v.carrier = carrier
+	if v.isTainted {
+		v.carrier = ""
+	}
+}
+
 // habits holds what each person may send. A repeated word is more likely.
 var habits = map[string]struct{ passports, selfies, references string }{
 	"emeka": {
@@ -107,9 +140,17 @@ func identityOf(word string) identity {
 	return identity{p.Name(), p.Birth, p.Number}
 }
 
-func (i identity) differsFrom(o identity) bool {
-	return i.name != o.name || (i.birth != "" && o.birth != "" && i.birth != o.birth)
+// is reports whether both have the same name, and the same date of birth or none.
+func (i identity) is(o identity) bool { return same(i.name, o.name) && i.birth == o.birth }
+
+func (i identity) hasOtherBirth(o identity) bool {
+	return i.birth != "" && o.birth != "" && i.birth != o.birth
 }
+
+func (i identity) differsFrom(o identity) bool { return i.name != o.name || i.hasOtherBirth(o) }
+
+// resembles reports whether the name or the date of birth may be the same.
+func (i identity) resembles(o identity) bool { return i.name == o.name || !i.hasOtherBirth(o) }
 
 // isStrangerTo reports whether the whole identity differs. Only the respelled name shares a word with another, the first.
 func (i identity) isStrangerTo(o identity) bool {

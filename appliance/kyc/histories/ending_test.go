@@ -10,7 +10,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// This file checks invariant K. Two careful officers, who know the truth, end every history. They erase nobody.
+// This file checks that everything can be put right. Two careful officers, who know the truth, end every history. They erase nobody.
 
 // honestCustomers holds those who deserve to pass. Each has the reference "K-" and their name. The one who may be a PEP comes first,
 // because her true match sends whoever was once taken for her to review.
@@ -35,6 +35,9 @@ func (w *world) do(format string, args ...any) { w.play(fmt.Sprintf(format, args
 // putRight closes every case, and then lets each honest customer of the history come again.
 func (w *world) putRight() {
 	w.isEnding = true
+	if !w.isFinalised() {
+		w.do("the upgrade is finalised")
+	}
 	w.unblockHonestFaces()
 	w.separateStrangers()
 	w.dismissWrongFindings()
@@ -46,27 +49,24 @@ func (w *world) putRight() {
 	customers := filter(honestCustomers, func(who string) bool {
 		return some(w.visits, func(v *visit) bool { return v.carrier == who || v.rightfulCustomer() == who })
 	})
-	for _, who := range customers {
-		if !w.verifyUnderReview(who) {
-			w.verifyUnderReview(who)
+	for range 2 { // what the officers decide for one customer can change another's contacts
+		for _, who := range customers {
+			w.comeAgain(who, "shows %[1]s and the face %[1]s")
+			w.closeCases()
 		}
 	}
 	for _, who := range customers {
+		hasEnded := func(v *visit) bool {
+			return v.rightfulCustomer() == who && v.state != state.Erased && v.relationship == state.RelationshipEnded
+		}
+		if v := first(w.visits, hasEnded); v != nil {
+			w.do("the relationship with %s is active", v)
+		}
 		v := w.comeAgain(who, "re-authenticates the face %s")
-		w.expect("K: in the end, an honest customer re-authenticates", v != nil && v.state == state.Approved, "%s does not: %s", who, objections{w, v})
+		w.expect("ending: in the end, an honest customer re-authenticates", v != nil && v.state == state.Approved, "%s does not: %s", who, objections{w, v})
 		v = w.comeAgain(who, "shows %[1]s and the face %[1]s")
-		w.expect("K: in the end, the rules approve an honest customer", v != nil && v.state == state.Approved, "not %s: %s", who, objections{w, v})
+		w.expect("ending: in the end, the rules approve an honest customer", v != nil && v.state == state.Approved, "not %s: %s", who, objections{w, v})
 	}
-}
-
-// verifyUnderReview plays the one verification that the officers may have to approve, and reports whether that has settled it. It has
-// not if a replaced approval has followed its case, so that one decision has rejected both. Nor can the vote that accepts a true
-// match also name a look-alike.
-func (w *world) verifyUnderReview(who string) bool {
-	v := w.comeAgain(who, "shows %[1]s and the face %[1]s")
-	w.closeCases()
-	hasAcceptedMatch := some(w.judgements, func(j *judgement) bool { return j.source == v.id && j.accepted })
-	return v.state == state.Approved && !(hasAcceptedMatch && v.has("duplicate.face"))
 }
 
 // comeAgain plays a session of an honest customer. It returns nil if that was refused.
@@ -143,7 +143,7 @@ func (w *world) closeCases() {
 	}
 
 	left := filter(w.visits, func(v *visit) bool { return v.inCase })
-	w.expect("K: two officers can close every case", len(left) == 0, "%v still have one", left)
+	w.expect("ending: two officers can close every case", len(left) == 0, "%v still have one", left)
 }
 
 // nextTask returns the next step on a case, or "". Alerts come first and approvals last, because each can stand in the way of the next.
@@ -190,12 +190,17 @@ func (m *model) deservesApproval(v *visit) bool {
 	return only(decided, func(o *visit) bool { return o.isRightful() && o.kind != state.KindReauthentication && o.hasName() })
 }
 
+// hasName reports whether a session has a name to screen, or needs none.
+func (v *visit) hasName() bool {
+	return v.kind == state.KindReauthentication || v.identity().name != ""
+}
+
 func trueRejection(v *visit) string {
 	document, _, _ := strings.Cut(v.passport, "/")
 	switch {
 	case v.isRightful():
 		return "withdrawn"
-	case v.carrier != "", v.kind == imported, v.kind == kept, v.wasRetaken, v.isSlip, v.isUnfinished, v.typed.name != "":
+	case v.carrier != "", !v.isSession(), v.isMixed, v.isSlip, v.typed.name != "":
 		return "not_established"
 	case strings.HasSuffix(v.selfie, "/replayed"):
 		return "not_live"
@@ -220,8 +225,10 @@ func (w *world) trueApproval(v *visit) string {
 
 // trueEarlierHolder says what those were who have been accepted with another face under v's reference, or with its document.
 func (m *model) trueEarlierHolder(v *visit) string {
-	earlier := filter(m.visitsOf(v), func(o *visit) bool { return o.hasBroughtPictures() && !o.accepted.hasEnded() && o.look() != v.look() })
-	earlier = append(earlier, m.otherHolders(v)...)
+	earlier := filter(m.visits, func(o *visit) bool {
+		isOther := func(e *entry) bool { return e.face != "" && e.face != v.look() && e.onFile != no }
+		return o.state != state.Erased && (o.person == v.person || o.hasShown(v.document)) && some(m.entriesOf(o), isOther)
+	})
 	switch {
 	case len(earlier) == 0:
 		return state.EarlierSamePerson

@@ -32,6 +32,23 @@ func numberFromEnv(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// TestStories plays the stories that have once ended wrongly. Each is a paragraph that begins with its title.
+func TestStories(t *testing.T) {
+	testtier.Sequential(t)
+	text, err := os.ReadFile("testdata/stories.txt")
+	require.NoError(t, err, "reading the stories")
+	s := newStage(t)
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+		lines := strings.Split(paragraph, "\n")
+		story, broken := s.replay(lines[1:])
+		if broken != nil {
+			t.Errorf("%s breaks %q: %s\n%s", lines[0], broken.rule, broken.detail, strings.Join(story, "\n"))
+		} else if testing.Verbose() {
+			t.Logf("== %s\n%s", lines[0], strings.Join(withoutEnding(story), "\n"))
+		}
+	}
+}
+
 func TestRandomHistories(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
@@ -102,18 +119,4 @@ func TestSeedRepeatsItsHistory(t *testing.T) {
 	assert.Equal(t, story, again, "the same seed")
 	again, _ = s.replay(story)
 	assert.Equal(t, story, again, "the printed story")
-}
-
-// TestStories plays the stories that have once ended wrongly. Each is a paragraph that begins with its title.
-func TestStories(t *testing.T) {
-	testtier.Sequential(t)
-	text, err := os.ReadFile("testdata/stories.txt")
-	require.NoError(t, err, "reading the stories")
-	s := newStage(t)
-	for paragraph := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
-		lines := strings.Split(paragraph, "\n")
-		if story, broken := s.replay(lines[1:]); broken != nil {
-			t.Errorf("%s breaks %q: %s\n%s", lines[0], broken.rule, broken.detail, strings.Join(story, "\n"))
-		}
-	}
 }

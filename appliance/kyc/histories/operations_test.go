@@ -26,7 +26,7 @@ var notPlayed = map[string]string{
 	"they configure calls to other systems": `addWebhook changeWebhook removeWebhook addWebhookSecret dropWebhookSecret testWebhook resendWebhook
 		addConnectorSecret testConnector dropConnectorSecret`,
 	"they change only the audit log": `tryRules trySettings compareFaces readDocument searchFaces verifyGallery searchSubjects searchAudit exportAudit
-		screenName cosignAudit resendAudit rotateAuditKey retireAuditKey`,
+		getCustomerStatus screenName cosignAudit resendAudit rotateAuditKey retireAuditKey`,
 	"a history keeps the rules, settings and retention periods with which it opens": `changeRules undoRules approveRules changeSettings undoSettings
 		approveSettings setRetention approveRetention withdrawRetention undoRetention`,
 	"they are other ways to collect the pictures of a session":   "verify issueCaptureLink recordConsent attendSession",

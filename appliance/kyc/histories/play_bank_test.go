@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -94,7 +93,7 @@ func (w *world) wait(s step) error {
 			return isCustomer || o.before.inCase || o.before.state == state.Collecting || o.kind == imported || len(w.held) > 0
 		}
 		if days > retentionDays && v.before.state != state.Erased && v.relationship != state.RelationshipActive && !some(w.visitsOf(v), isKept) {
-			w.expect("G: retention ends", v.state == state.Erased, "%s is %s", v, v.state)
+			w.expect("erasure: retention ends", v.state == state.Erased, "%s is %s", v, v.state)
 		}
 	}
 	return nil
@@ -129,32 +128,57 @@ func (w *world) restore(step) error {
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
 	newest := w.memory
-	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
+	w.memory, w.backup = w.backup.memory, nil
+	w.wasRestored, w.isRestoring = true, true
 	for _, v := range newest.visits { // an erasure is repeated, and so what it has left of an impostor stays
 		if w.impostors[v.id] != "" && w.visit(v.id) == nil && v.state != state.Erased {
 			w.visits = append(w.visits, v)
 		}
 	}
-	attached := filter(w.visits, func(v *visit) bool { return !v.detached })
 	w.observe()
-	for _, v := range filter(attached, func(v *visit) bool { return v.detached }) { // a restore repeats that
-		w.separateOwners(filter(w.visits, func(o *visit) bool { return o == v || (o.person == v.person && !o.detached) }))
-	}
 	w.restored(newest)
 	w.forgetUndone()
-	w.keepRetired(newest)
-	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)
 	}
 	return nil
 }
 
+// restored takes in what a restore keeps of the newest state: erasures, detachments and retired faces. What a detachment has left may be
+// as it was then, or as it is now.
+func (w *world) restored(newest memory) {
+	for _, e := range w.entries {
+		later := first(newest.entries, func(o *entry) bool { return o.source == e.source && o.step == e.step && o.face == e.face })
+		if v := w.visit(e.source); later != nil && (later.onFile < e.onFile || later.isLost != e.isLost) {
+			e.onFile = min(e.onFile, later.onFile)
+			v.isDisplaced = true
+			v.isReplaced = max(v.isReplaced, maybe)
+			w.takeBack(v, maybe)
+		}
+	}
+	for _, v := range w.visits {
+		v.touched = w.now
+		w.question(v)
+		if v.kind != kept {
+			continue
+		}
+		w.findings = append(w.findings, filter(newest.findings, func(f *finding) bool { return f.source == v.id })...)
+		for _, f := range w.findingsOf(v) {
+			f.stands = maybe
+		}
+	}
+}
+
+// finalise lets the cases that are open go on as they have begun.
 func (w *world) finalise(step) error {
-	if w.version == command.Version {
+	if w.isFinalised() {
 		return errImpossible
 	}
 	w.bank.Cluster.Finalise()
-	w.version = command.Version
+	w.settle()
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.inCase }) {
+		v.isFromBefore = true
+		w.question(v)
+	}
 	return nil
 }

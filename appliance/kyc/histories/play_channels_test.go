@@ -53,7 +53,7 @@ func (w *world) attachPreviousSelfie(s step) error {
 
 // hasFiledSelfie reports whether a visit is a standing verification whose good selfie is still kept.
 func (m *model) hasFiledSelfie(v *visit) bool {
-	return v.kind == state.KindIdentity && v.state == state.Approved && v.hasGoodPictures() && !v.wasRetaken && m.days-v.day < pictureDays
+	return v.kind == state.KindIdentity && v.state == state.Approved && v.hasGoodPictures() && !v.isMixed && m.days-v.day < pictureDays
 }
 
 // followLink sends the passport from the customer's phone. The page would ask for a poor one again. A teller uploads the selfie,
@@ -101,7 +101,6 @@ func (w *world) sendUnusableSelfie(s step) error {
 		return err
 	}
 	v.face = v.portrait
-	v.shown = append(v.shown, v.face)
 	require.NoError(w.t, w.bank.TrySubmit(v.session(), selfiePicture(v.selfie)), "submitting")
 	w.leftUnfinished(v)
 	return nil
@@ -136,17 +135,14 @@ func (w *world) replaceDocument(s step) error {
 	if err != nil {
 		return err
 	}
-	v.wasRetaken = true
+	v.isMixed = true
 	v.cameFrom("")
 	w.named(v, identityOf(v.passport))
 
 	if err := w.submit(v, s.words["IDENTITY"], s.words["IDENTITY"]); err != nil {
 		return err
 	}
-	if passports[s.words["LISTED"]].Face != v.face { // the first document shows another person
-		w.raise(v, suspicion, possible)
-	}
-	w.expect("D: every document that arrives is screened", v.hasAlertCase || v.state == state.Rejected, "%s is %s", v, v.state)
+	w.expect("screening: every document that arrives is screened", v.hasAlertCase || v.state == state.Rejected, "%s is %s", v, v.state)
 	return nil
 }
 
@@ -166,29 +162,20 @@ func (w *world) uploadListed(s step) (*visit, error) {
 	v.passport = party
 	v.portrait = passports[party].Face
 	v.document = passports[party].Number
-	v.shown = []string{v.document}
+	v.shown = []string{v.document, v.portrait}
 	return v, w.bank.Put(v.session(), passportPicture(party))
 }
 
 // leftUnfinished takes in a session that has a listed passport and no usable selfie. Its findings may or may not have the face.
 func (w *world) leftUnfinished(v *visit) {
 	w.observe()
-	w.expect("D: every document that arrives is screened", v.hasAlertCase, "%s is %s", v, v.state)
+	w.expect("screening: every document that arrives is screened", v.hasAlertCase, "%s is %s", v, v.state)
 
-	v.submissions++
-	v.day = w.days
-	v.disputed = true
-	v.isUnfinished = true
+	v.day, v.submitted = w.days, w.now
+	v.isMixed = true
 	v.cameFrom("")
 	v.read = identityOf(v.passport)
+	w.decided = append(w.decided, v)
 	w.named(v, v.read)
-	w.compareWithFile(v)
-	v.live = false
-	v.victims = nil
-	for _, o := range w.owners(v) { // the portrait shows that it is a stranger's
-		if o.face != "" && o.face != v.portrait {
-			v.victims = append(v.victims, o.id)
-		}
-	}
-	w.raise(v, suspicion, possible)
+	w.raise(v, suspicion, maybe)
 }

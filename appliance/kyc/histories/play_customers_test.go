@@ -2,6 +2,7 @@ package histories
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/imports/batch"
@@ -39,14 +42,24 @@ func (w *world) importRow(s step) error {
 	}
 	document, _, _ := strings.Cut(s.words["ROW"], "/")
 	v.cameFrom(carrierOf(document, ""))
+	v.isInScreenedFile = true
 	w.importedRow(v, row, 1)
 	return nil
 }
 
+// asOfficers lets an officer act, and a second one do the same if that takes two. It does in a tenant that has been upgraded.
+func (w *world) asOfficers(act func(by access.Caller) error) error {
+	err := act(w.bank.Officer)
+	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Kind == problem.AwaitsApproval {
+		return act(w.bank.SecondOfficer)
+	}
+	return err
+}
+
 func (w *world) endMonitoring(s step) error {
-	_, err := w.bank.Batch.End(w.ctx, w.bank.Officer, s.visit.subject)
+	err := w.asOfficers(func(by access.Caller) error { return errorOf(w.bank.Batch.End(w.ctx, by, s.visit.subject)) })
 	if err == nil {
-		s.visit.owns, s.visit.customer = false, false
+		s.visit.stands = false
 	}
 	return err
 }
@@ -63,7 +76,7 @@ func (w *world) detach(s step) error {
 }
 
 func (w *world) unlink(s step) error {
-	err := w.bank.Subjects.Unlink(w.ctx, w.bank.Officer, s.visit.subject, nil)
+	err := w.asOfficers(func(by access.Caller) error { return w.bank.Subjects.Unlink(w.ctx, by, s.visit.subject, nil) })
 	if err == nil {
 		w.separated(s.visit)
 	}
@@ -76,7 +89,8 @@ func (w *world) block(s step) error {
 	}
 	entry, err := w.bank.Faces.Block(w.ctx, w.bank.Officer, faces.Sample{Session: s.visit.id}, confidential, nil)
 	if err == nil {
-		w.add(&finding{kind: blocked, source: s.visit.id, entry: entry.Id, key: entry.Id, face: s.visit.face, certain: !s.visit.wasRetaken, confirmed: true})
+		f := w.raise(s.visit, blocked, yes)
+		f.entry, f.face = entry.Id, s.visit.face
 	}
 	return err
 }
@@ -86,7 +100,9 @@ func (w *world) unblock(s step) error {
 	if f == nil {
 		return errImpossible
 	}
-	_, err := w.bank.Faces.Unblock(w.ctx, w.bank.Officer, f.entry, "subject_request")
+	err := w.asOfficers(func(by access.Caller) error {
+		return errorOf(w.bank.Faces.Unblock(w.ctx, by, f.entry, "subject_request"))
+	})
 	if err == nil {
 		w.gone[f.entry] = true
 	}
@@ -94,11 +110,7 @@ func (w *world) unblock(s step) error {
 }
 
 func (w *world) rate(s step) error {
-	_, err := w.bank.Subjects.Rate(w.ctx, w.bank.Officer, s.visit.subject, "low", confidential, time.Time{}, nil)
-	if err == nil {
-		w.lowered[s.visit.subject] = w.now
-	}
-	return err
+	return errorOf(w.bank.Subjects.Rate(w.ctx, w.bank.Officer, s.visit.subject, "low", confidential, time.Time{}, nil))
 }
 
 func (w *world) reviewCustomer(s step) error {
@@ -112,13 +124,19 @@ func (w *world) unlock(s step) error {
 func (w *world) withdrawConsent(s step) error {
 	err := w.bank.Subjects.WithdrawConsent(w.ctx, w.bank.Officer, s.visit.subject, nil)
 	if err == nil {
-		s.visit.withdrawn = true
+		w.withdrawn[s.visit.subject] = w.now
 	}
 	return err
 }
 
 func (w *world) setRelationship(s step) error {
-	return errorOf(w.bank.Retention.SetRelationship(w.ctx, w.bank.Officer, s.visit.subject, s.words["RELATIONSHIP"], w.bank.Cluster.Now()))
+	_, err := w.bank.Retention.SetRelationship(w.ctx, w.bank.Officer, s.visit.subject, s.words["RELATIONSHIP"], w.bank.Cluster.Now())
+	isNews := err == nil && s.words["RELATIONSHIP"] == state.RelationshipActive && s.visit.relationship != state.RelationshipActive
+	if isNews && w.isFinalised() && s.visit.status == "" {
+		w.observe()
+		w.expect("rule 6: an applicant's account opens a case", w.hasCase(s.visit), "%s has none", s.visit)
+	}
+	return err
 }
 
 func (w *world) hold(s step) error {
@@ -130,7 +148,7 @@ func (w *world) hold(s step) error {
 }
 
 func (w *world) liftHold(s step) error {
-	_, err := w.bank.Retention.LiftHold(w.ctx, w.bank.Officer, s.visit.subject)
+	err := w.asOfficers(func(by access.Caller) error { return errorOf(w.bank.Retention.LiftHold(w.ctx, by, s.visit.subject)) })
 	if err == nil {
 		for _, v := range w.visitsOf(s.visit) {
 			w.held[v.subject] = false
@@ -140,12 +158,22 @@ func (w *world) liftHold(s step) error {
 }
 
 func (w *world) erase(s step) error {
-	impostors, own := w.impostorsOf(s.visit), w.ownSessions(s.visit)
-	if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
-		isConfirmed := func(f *standing.Finding) bool { return f.Confirmed }
-		w.expect("G: whoever erases a confirmed finding is told", some(w.record(s.visit).Standing.Findings, isConfirmed), "the record of %s has none", s.visit)
+	own := w.visitsOf(s.visit)
+	outlasts := map[*visit]truth{}
+	for _, v := range own {
+		outlasts[v] = w.outlasts(v)
 	}
-	_, _, err := w.bank.Subjects.Erase(w.ctx, w.bank.Officer, s.visit.subject, "subject_request")
+	if some(own, func(v *visit) bool {
+		return some(w.findingsOf(v), func(f *finding) bool { return f.stands == yes && f.isConfirmed })
+	}) {
+		isConfirmed := func(f *standing.Finding) bool { return f.Confirmed }
+		isTold := some(w.record(s.visit).Standing.Findings, isConfirmed)
+		w.expect("erasure: whoever erases a confirmed finding is told", isTold, "the record of %s has none", s.visit)
+	}
+	err := w.asOfficers(func(by access.Caller) error {
+		_, _, err := w.bank.Subjects.Erase(w.ctx, by, s.visit.subject, "subject_request")
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -156,8 +184,9 @@ func (w *world) erase(s step) error {
 		}
 	}
 	w.observe()
-	w.checkImpostorsKept(impostors)
-	w.checkOwnFaceErased(own)
+	for _, v := range own {
+		w.expect("rule 12: erasure removes a person, but not their impostor", outlasts[v].allows(w.isKept(v)), "%s is kept: %t", v, w.isKept(v))
+	}
 	return nil
 }
 

@@ -36,25 +36,29 @@ func (f *importFile) isMixedUp() bool {
 	return f.scan != "" && (passports[f.scan].Face != f.face() || f.row.isStrangerTo(identityOf(f.scan)))
 }
 
-func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentity }
-
-// vouchesFor reports whether the imported face of v must re-authenticate.
-func (m *model) vouchesFor(v *visit) bool {
-	mayBeCorrected := some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" })
-	return m.mayVouchFor(v) && !v.accepted.hasEnded() && !v.isInDispute() && !mayBeCorrected
+// isVerified reports whether v is a verification whose approval is on the record.
+func (m *model) isVerified(v *visit) bool {
+	return v.kind == state.KindIdentity && some(m.entriesOf(v), func(e *entry) bool { return e.onFile == yes })
 }
 
-func (v *visit) laterFiles() []*importFile {
-	return filter(v.files[slices.Index(v.files, v.faceFrom)+1:], func(f *importFile) bool { return !f.undone })
-}
-
-// mayVouchFor is like vouchesFor, but allows for a later file that has only repeated the face.
-func (m *model) mayVouchFor(v *visit) bool {
-	if some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" && f.face() != v.face }) {
-		return false
+// importedRow puts a row on the record, unless it would replace a whole identity. One person sends a file, and two approve an import.
+func (w *world) importedRow(v *visit, row identity, people int) {
+	record := w.recordOf(v)
+	isStranger := only(record, func(e *entry) bool { return !e.isLost && row.isStrangerTo(e.identity) })
+	mayCorrect := people > 1 && !v.stands // after the monitoring has ended
+	if isStranger && !mayCorrect && len(w.standing(v)) > 0 {
+		w.expect("imports: a file replaces no identity", w.record(v).Name != row.name, "%s is now %s", v.reference, row.name)
 	}
-	isCustomer := v.isImportedFace() && v.files[len(v.files)-1].status == ""
-	return m.allowsImportedFaces && isCustomer && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
+
+	e := &entry{source: v.id, step: w.now, people: people, isRow: true, identity: row, names: []identity{row}, document: row.number}
+	e.onFile = surelyIf(!some(record, func(o *entry) bool { return o.identity.differsFrom(row) }))
+	w.entries = append(w.entries, e)
+	if mayCorrect || v.read.name == "" || !row.isStrangerTo(v.read) {
+		v.read = row
+	}
+	v.stands = !v.isRejected
+	v.touched = w.now
+	w.named(v, row)
 }
 
 func (w *world) bring(s step) error {
@@ -114,11 +118,11 @@ func (w *world) send(f *importFile) error {
 	isStored := got.Result == imports.Created || got.Result == imports.Updated
 	switch {
 	case f.erased && !w.wasRestored:
-		w.expect("G: a resumed import skips the erased", !isStored, "%s is %s", f.reference, got.Result)
+		w.expect("erasure: a resumed import skips the erased", !isStored, "%s is %s", f.reference, got.Result)
 	case v != nil && slices.Contains(v.files, f):
-		w.expect("H: a row is imported once", got.Result == imports.Repeated, "%s is %s", v, got.Result)
+		w.expect("imports: a row is imported once", got.Result == imports.Repeated, "%s is %s", v, got.Result)
 	case before == nil && len(w.gone) == 0:
-		w.expect("H: a new customer is imported", isStored, "%s is %s", f.reference, got.Result)
+		w.expect("imports: a new customer is imported", isStored, "%s is %s", f.reference, got.Result)
 	}
 	if !isStored {
 		return nil
@@ -130,38 +134,48 @@ func (w *world) send(f *importFile) error {
 	v.name, v.files = cmp.Or(v.name, f.name), append(slices.Clip(v.files), f)
 	v.cameFrom(f.carrier)
 	w.checkPictures(v, f, got.Face != nil)
-	if got.Face != nil {
-		w.pictured(v, f)
-	}
 	people := 1
-	if f.photograph != "" || f.scan != "" {
+	if f.face() != "" {
 		people = 2
 	}
 	w.importedRow(v, f.row, people)
+	if f.face() != "" {
+		for _, e := range filter(w.entriesOf(v), func(e *entry) bool { return e.face != "" }) { // the row may have been meant to correct it
+			e.onFile = min(e.onFile, maybe)
+		}
+	}
+	if got.Face != nil {
+		w.pictured(v, f)
+	}
 	if got.Face != nil && f.scan != "" {
 		w.named(v, identityOf(f.scan))
 	}
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkRelationship(v, f)
-	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
+	if v.inCase && !v.before.inCase { // import.md gives a row a case for any finding that it shares
+		mayShare := func(f *finding) bool { return w.shares(v, f) != no || w.isOwn(v, f) != no }
+		w.expect("imports: a duplicate is no finding", some(w.findings, mayShare) || len(filter(w.visitsOf(v), func(o *visit) bool { return o.inCase })) > 1,
+			"%s has a case", v)
+		w.question(v)
+	}
 	return nil
 }
 
 func (w *world) checkPictures(v *visit, f *importFile, areStored bool) {
 	isTaken := some(w.visits, func(o *visit) bool {
-		return o.mayOwn() && o.hasShown(passports[f.scan].Number) && (o.look() != f.face() || o.wasRetaken)
+		return len(w.entriesOf(o)) > 0 && o.hasShown(passports[f.scan].Number) && o.showsFace(f.face()) != yes && o != v
 	})
 	switch own := w.visitsOf(v); {
 	case f.face() == "":
-	case some(own, (*visit).isVerified):
-		w.expect("H: an import replaces no verified face", !areStored, "%s has got one", v)
-	case some(own, func(o *visit) bool { return o.withdrawn }):
-		w.expect("H: an import undoes no withdrawal", !areStored, "%s has got a face", v)
+	case some(own, w.isVerified):
+		w.expect("imports: an import replaces no verified face", !areStored, "%s has got one", v)
+	case w.lastWithdrawal(v) > 0:
+		w.expect("imports: an import undoes no withdrawal", !areStored, "%s has got a face", v)
 	case f.isMixedUp():
-		w.expect("H: contradicting pictures are left out", !areStored, "%s has got them", v)
+		w.expect("imports: contradicting pictures are left out", !areStored, "%s has got them", v)
 	case f.created == w.now && !isTaken:
-		w.expect("H: a photograph or a scan is enough", areStored, "%s has no face", v)
+		w.expect("imports: a photograph or a scan is enough", areStored, "%s has no face", v)
 	}
 }
 
@@ -169,36 +183,23 @@ func (w *world) checkPictures(v *visit, f *importFile, areStored bool) {
 func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.Record) {
 	r := w.record(v)
 	if before == nil {
-		w.expect("H: a new customer has the file's risk", ruleset.CompareRatings(r.Risk, f.risk) >= 0 || len(w.lowered) > 0, "that of %s is %s", v, r.Risk)
+		w.expect("imports: a new customer has the file's risk", ruleset.CompareRatings(r.Risk, f.risk) >= 0, "that of %s is %s", v, r.Risk)
 		return
 	}
 	// The imported face may show that a finding under the reference is a stranger's.
-	exposes := v.faceFrom == f && some(w.findings, func(o *finding) bool { return w.isOwn(v, o) && w.mayBeVictim(v, o) })
-	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0 || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
+	exposes := v.faceFrom == f && some(w.findings, func(o *finding) bool { return w.visit(o.source).person == v.person && w.isOwn(v, o) != yes })
+	isLowered := ruleset.CompareRatings(r.Risk, before.Risk) < 0
+	w.expect("imports: an import lowers no risk", !isLowered || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
-	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
+	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.kind == state.KindIdentity && o.state == state.Approved })
 	mayMove := before.NextReview.IsZero() || r.NextReview.IsZero() || (isCorrection && !isApproved)
-	mayMove = mayMove || (exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0)
-	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
+	mayMove = mayMove || (exposes && isLowered)
+	w.expect("imports: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
-	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
-	isNamed := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.hasName() && !o.accepted.hasLapsed })
+	w.expect("imports: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
+	isNamed := some(w.visitsOf(v), func(o *visit) bool { return w.isVerified(o) && o.hasName() })
 	if isNamed && before.Source != v.id && before.Name != "" {
-		w.expect("H: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
-	}
-}
-
-// checkImportedFindings checks that a row has a case for the findings that it shares, and for nothing else. isNew means that the
-// customer or the face was not monitored before.
-func (w *world) checkImportedFindings(v *visit, isNew bool) {
-	for _, f := range w.against(v) {
-		if isNew && f.confirmed && !w.mayBeVictim(v, f) {
-			w.expect("A: an imported row meets the findings", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
-		}
-	}
-	if v.inCase && !v.before.inCase {
-		w.expect("H: a duplicate is no finding", some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
-		w.corrected = v.person
+		w.expect("imports: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
 	}
 }
 
@@ -207,18 +208,20 @@ func (w *world) pictured(v *visit, f *importFile) {
 	if v.faceFrom != nil {
 		w.withdrewPhotograph(v)
 	}
+	w.entries = filter(w.entries, func(e *entry) bool { return e.source != v.id || e.face == "" })
 	v.faceFrom, v.face, v.document = f, "", ""
-	if f != nil {
-		v.face, v.document, v.day, v.wasPictured, v.faceless = f.face(), passports[f.scan].Number, w.days, true, false
+	v.isReplaced = min(v.isReplaced, maybe)
+	v.touched = w.now
+	if f == nil {
+		return
 	}
-	v.shown = []string{v.face, v.document}
-	w.faceFromFile(v)
-	for _, own := range filter(w.findings, func(o *finding) bool { return o.source == v.id && o.kind != blocked }) {
-		own.face, own.document = v.face, v.document
-	}
-	for _, o := range w.visits { // they were compared with other pictures
-		o.victims = filter(o.victims, func(id string) bool { return id != v.id })
-	}
+
+	v.face, v.document, v.day = f.face(), passports[f.scan].Number, w.days
+	v.shown = append(slices.Clip(v.shown), v.face)
+	e := &entry{source: v.id, step: w.now, day: w.days, people: 2, isRow: true, identity: f.row, face: v.face, document: v.document, isSelfie: true}
+	e.names = []identity{f.row, identityOf(f.scan)}
+	e.onFile = surelyIf(!some(w.recordOf(v), func(o *entry) bool { return o.face != "" && o.face != v.face }))
+	w.entries = append(w.entries, e)
 }
 
 func (w *world) undo(s step) error {
@@ -232,16 +235,16 @@ func (w *world) undo(s step) error {
 	}
 	v := first(w.visits, func(v *visit) bool { return slices.Contains(v.files, f) && v.state != state.Erased })
 	wasCreated := some(w.files, func(o *importFile) bool { return o.created != 0 && (o == f || o.undone && o.reference == f.reference) })
-	mustStay := v != nil && (!wasCreated || len(w.visitsOf(v)) > 1 || len(v.files) > 1 || v.withdrawn || v.state == state.Rejected)
+	mustStay := v != nil && (!wasCreated || len(w.visitsOf(v)) > 1 || len(v.files) > 1 || w.lastWithdrawal(v) > 0 || v.state == state.Rejected)
 	w.bank.UndoImport(f.id)
 	f.undone = true
 	w.observe()
 	switch {
 	case v == nil:
 	case mustStay:
-		w.expect("H: an undo erases nobody who was touched", v.state != state.Erased, "%s is erased", v)
+		w.expect("imports: an undo erases nobody who was touched", v.state != state.Erased, "%s is erased", v)
 	case v.state == state.Erased, f.created == w.now-1:
-		w.expect("H: an undo erases whom the import has created", v.state == state.Erased, "%s is %s", v, v.state)
+		w.expect("imports: an undo erases whom the import has created", v.state == state.Erased, "%s is %s", v, v.state)
 		w.gone[v.id] = true
 	}
 	w.forgetUndone()
@@ -251,7 +254,15 @@ func (w *world) undo(s step) error {
 // forgetUndone takes from each record what undone imports have given it.
 func (w *world) forgetUndone() {
 	for _, v := range w.visits {
-		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
+		if some(v.files, func(f *importFile) bool { return f.undone }) { // the customer stays monitored under the file's name
+			v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
+			v.touched = w.now
+			w.question(v) // a photograph stays for as long as a case needs it
+			for _, e := range filter(w.entriesOf(v), func(e *entry) bool { return e.face == "" }) {
+				e.onFile = maybe
+				e.isLost = false
+			}
+		}
 		if v.faceFrom != nil && v.faceFrom.undone {
 			w.pictured(v, nil)
 		}
@@ -265,7 +276,13 @@ func (w *world) allowImportedFaces(step) error {
 	if w.allowsImportedFaces {
 		return errImpossible
 	}
-	w.bank.AgreeSettings(legacySettings + "reauthentication: {imported_faces: true}\n")
+	text := "format: 1\n" + legacySettings + proofSettings + "reauthentication: {imported_faces: true}\n"
+	w.requireNoFault(errorOf(w.bank.Policies.Change(w.ctx, w.bank.Officer, state.Settings, []byte(text), nil, nil))) // it may await approval
+	settings, err := w.bank.Policies.Get(w.ctx, w.bank.Officer, state.Settings, nil)
+	require.NoError(w.t, err, "reading the settings")
+	if waiting := settings.Standing.Waiting; waiting != nil {
+		require.NoError(w.t, errorOf(w.bank.Policies.ResolveChange(w.ctx, w.bank.SecondOfficer, state.Settings, waiting.Change, true, nil)), "approving them")
+	}
 	w.allowsImportedFaces = true
 	return nil
 }

@@ -47,13 +47,20 @@ func (w *world) create(s step, hasRetakes bool) (*visit, error) {
 	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, request, nil)
 	w.bank.Cluster.NoRetakes = false
 	if err != nil {
-		w.checkRefusal(v, err)
 		w.checkTurnedAway(v, err)
 		return nil, err
 	}
 	v.id = created.Id
 	w.visits = append(w.visits, v)
 	return v, nil
+}
+
+// checkTurnedAway checks a session that could not be created.
+func (w *world) checkTurnedAway(v *visit, refusal error) {
+	w.expect("service: anybody can apply", v.kind == state.KindReauthentication, "%s is refused: %v", v, refusal)
+	who, _, _ := strings.Cut(v.selfie, "/")
+	v.face = passports[who].Face
+	w.checkReauthentication(v, refusal)
 }
 
 func (w *world) consent() *command.Consent {
@@ -72,7 +79,7 @@ func (w *world) retake(s step) error {
 		return errImpossible
 	}
 	if s.words["PASSPORT"] != "" {
-		passport, selfie, s.visit.wasRetaken = s.words["PASSPORT"], s.words["SELFIE"], s.visit.inCase
+		passport, selfie = s.words["PASSPORT"], s.words["SELFIE"]
 	}
 	return w.submit(s.visit, passport, selfie)
 }
@@ -111,15 +118,12 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 		if s.visit == nil {
 			return errImpossible
 		}
-		for _, v := range w.visitsOf(s.visit) {
-			v.isOnlyReached = false
-		}
 
 		var errs []error
 		for _, by := range staff[cmp.Or(s.words["STAFF"], s.words["OFFICER"])] {
 			_, err := w.bank.Reviews.Claim(w.ctx, by, of, nil)
-			if len(errs) == 0 { // a colleague's step may have changed the case since it was observed
-				w.checkClaim(s.visit, by, err)
+			if len(errs) == 0 && by.HasRole(access.Compliance) && s.visit.queued && !slices.Contains(s.visit.voters, by.Client) {
+				w.expect("service: an officer can take an open case", err == nil, "that of %s is refused: %v", s.visit, err)
 			}
 			if err == nil {
 				err = act(w, by, of, s)
@@ -147,41 +151,47 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		d.Diligence = confidential
 	}
 	c, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil)
-	w.checkVote(s.visit, by, d, c, err)
+	if d.Outcome == state.Rejected && s.visit.isApplication() {
+		w.expect("service: whoever has a case can reject it", err == nil, "that of %s is refused: %v", s.visit, err)
+	}
 	if err != nil {
 		return err
 	}
+	w.questionIn(s.visit)
 	s.visit.answers = append(slices.Clip(s.visit.answers), answer{by.Client, d.EarlierHolder, s.visit.typed})
 	w.observe()
+	w.checkVote(s.visit, by, s.words["APPROVAL"], c.State == state.CaseDecided)
 	if c.State != state.CaseDecided {
 		return nil
 	}
 
-	w.checkFollowers(s.visit, d.Reason)
-	verdict := verdict{reason: d.Reason, earlierHolder: d.EarlierHolder}
-	for _, vote := range state.Votes(c.Case) {
-		if vote.Outcome == d.Outcome {
-			verdict.people++
-			if vote.Reason == d.Reason {
-				verdict.agreeing++
-			}
-			last := s.visit.lastAnswerOf(vote.By.GetId())
-			verdict.earlierHolder = agreeOn(verdict.earlierHolder, last.earlierHolder)
-			if d.Outcome == state.Approved && last.voter != "" && len(vote.ChangeSum) > 0 {
-				w.expect("I: a vote is for one change", last.typed == s.visit.typed, "%s has not seen %s", last.voter, s.visit.typed.name)
-			}
-			verdict.officers += strings.Count(vote.By.GetId(), "officer")
-		}
-	}
+	verdict := w.verdictOf(s.visit, d, state.Votes(c.Case))
 	if s.visit.person != s.visit.before.person && s.visit.person == s.visit.subject {
 		defer w.separated(s.visit)
 	}
 	if d.Outcome == state.Approved {
-		w.approvedByStaff(verdict)
+		w.approvedByStaff(s.visit, verdict)
 	} else {
 		w.rejectedByStaff(s.visit, verdict)
 	}
 	return nil
+}
+
+// verdictOf sums up the votes that have the outcome of the last one.
+func (w *world) verdictOf(v *visit, d review.Decision, votes []*command.Step) verdict {
+	by := verdict{earlierHolder: d.EarlierHolder}
+	for _, vote := range filter(votes, func(vote *command.Step) bool { return vote.Outcome == d.Outcome }) {
+		by.people++
+		by.officers += strings.Count(vote.By.GetId(), "officer")
+		by.reasons = append(by.reasons, vote.Reason)
+
+		last := v.lastAnswerOf(vote.By.GetId())
+		by.earlierHolder = agreeOn(by.earlierHolder, last.earlierHolder)
+		if d.Outcome == state.Approved && last.voter != "" && len(vote.ChangeSum) > 0 {
+			w.expect("rule 3: a vote covers only what its voter saw", last.typed == v.typed, "%s has not seen %s", last.voter, v.typed.name)
+		}
+	}
+	return by
 }
 
 // answer is what a voter has said about the earlier holder, which may be nothing, and which typed identity they have seen.
@@ -246,7 +256,8 @@ func (w *world) judge(by access.Caller, of string, s step) error {
 func (w *world) escalate(by access.Caller, of string, s step) error {
 	_, err := w.bank.Reviews.Escalate(w.ctx, by, of, confidential, nil)
 	if err == nil {
-		w.raise(s.visit, doubt, certain)
+		w.raise(s.visit, doubt, yes).isEscalated = true
+		w.questionIn(s.visit)
 	}
 	return err
 }
@@ -256,11 +267,8 @@ func (w *world) requestRetake(by access.Caller, of string, s step) error {
 	for _, slot := range state.RequiredSlots(s.visit.kind) {
 		pictures[slot] = ""
 	}
-	_, err := w.bank.Reviews.RequestRetake(w.ctx, by, of, pictures, confidential, nil)
-	if err == nil {
-		s.visit.isQuestioned = true
-	}
-	return err
+	w.questionIn(s.visit)
+	return errorOf(w.bank.Reviews.RequestRetake(w.ctx, by, of, pictures, confidential, nil))
 }
 
 func (w *world) enterIdentity(by access.Caller, of string, s step) error {
@@ -268,6 +276,7 @@ func (w *world) enterIdentity(by access.Caller, of string, s step) error {
 	_, err := w.bank.Reviews.EnterIdentity(w.ctx, by, of, records.Identity{Name: i.name, Birth: i.birth, Number: i.number}, nil)
 	if err == nil {
 		s.visit.typed = i
+		s.visit.touched = w.now
 		s.visit.cameFrom(carrierOf(s.words["IDENTITY"], ""))
 		w.named(s.visit, i)
 	}

@@ -21,17 +21,10 @@ func (w *world) withdrawVote(s step) error {
 		w.requireNoFault(result)
 		w.observe()
 		if v.before.queued {
-			w.expect("J: a voter can withdraw until the decision", !slices.Contains(v.voters, by.Client), "the vote on %s stays: %v", v, result)
+			w.expect("service: a voter can withdraw until the decision", !slices.Contains(v.voters, by.Client), "the vote on %s stays: %v", v, result)
 		}
 	}
 	return result
-}
-
-// isDismissible reports whether staff can call a finding an error. Alerts are judged, and blocklist entries removed.
-func (f *finding) isDismissible() bool { return f.kind != alert && f.kind != blocked }
-
-func (m *model) dismissibleIn(v *visit) []*finding {
-	return filter(m.findings, func(f *finding) bool { return f.source == v.id && f.isDismissible() })
 }
 
 func (w *world) dismiss(s step) (err error) {
@@ -42,7 +35,7 @@ func (w *world) dismiss(s step) (err error) {
 		isDismissed, err = w.bank.Reviews.DismissFinding(w.ctx, by, v.id, confidential, nil)
 		w.requireNoFault(err)
 		if isSender(by) {
-			w.expect("A: nobody dismisses the finding of what they have sent", err != nil, "%s has done that for %s", by.Client, v)
+			w.expect("rule 5: nobody dismisses the finding of what they have sent", err != nil, "%s has done that for %s", by.Client, v)
 		}
 		if err == nil && by.HasRole(access.Compliance) && !slices.Contains(v.dismissers, by.Client) {
 			v.dismissers = append(slices.Clip(v.dismissers), by.Client)
@@ -55,70 +48,30 @@ func (w *world) dismiss(s step) (err error) {
 
 	officers := filter(people, func(by access.Caller) bool { return by.HasRole(access.Compliance) && !isSender(by) })
 	if len(officers) > 1 {
-		stands := some(w.dismissibleIn(v), func(f *finding) bool { return f.certain })
-		w.expect("J: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
+		stands := some(w.dismissibleIn(v), func(f *finding) bool { return f.stands == yes })
+		w.expect("service: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
 	}
 	return err
 }
 
-// dismissed ends the findings of v, and the doubts of those whom that has approved again.
 func (w *world) dismissed(v *visit) {
 	ended := w.dismissibleIn(v)
-	if some(ended, func(f *finding) bool { return f.certain && f.confirmed }) {
-		w.expect("A: dismissing a confirmed finding takes two officers", len(v.dismissers) > 1, "only %v have dismissed that of %s", v.dismissers, v)
+	if some(ended, func(f *finding) bool { return f.stands == yes && f.isConfirmed }) {
+		w.expect("rule 5: two officers dismiss a confirmed finding", len(v.dismissers) > 1, "only %v have dismissed that of %s", v.dismissers, v)
 	}
-	v.dismissers = nil
 	w.end(func(f *finding) bool { return slices.Contains(ended, f) })
-
-	w.settle()
-	for _, o := range filter(w.visits, func(o *visit) bool { return o.isCleared() && !o.before.isCleared() }) {
-		w.expect("A: a dismissal approves no applicant", o.kind == kept || o.kind == imported || (o.customer && !o.accepted.hasLapsed), "%s is %s", o, o.state)
-		w.end(func(f *finding) bool { return f.source == o.id && f.kind == reached })
-	}
-
-	w.checkReleased(ended)
-}
-
-// checkReleased checks that no customer is still in a case that only some dismissed findings have caused.
-func (w *world) checkReleased(ended []*finding) {
-	for _, v := range filter(w.visits, func(v *visit) bool { return v.isOnlyReached }) {
-		wasHeld := some(ended, func(f *finding) bool { return f.certain && f.confirmed && w.shares(v, f) })
-		hasOtherCause := some(w.visitsOf(v), func(o *visit) bool {
-			return o.hasAlertCase || (o.inCase && o.isQuestioned) || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
-		})
-		hasOtherCause = hasOtherCause || some(w.erased, func(f *finding) bool { return w.shares(v, f) }) // an erasure closes no case
-		mayStay := !wasHeld || hasOtherCause || w.hasLostAnything(v) || w.isFaded(v)
-		w.expect("J: a dismissal releases whom only that finding held", mayStay, "%s is %s: %s", v, v.state, objections{w, v})
-	}
+	v.dismissers = nil
+	v.isDismissed = true
+	v.wasOverruled = v.wasOverruled && !v.stands // reopening it was the error
+	v.touched = w.now
 }
 
 // correct opens the case in which a name can be typed anew. It raises no doubt.
 func (w *world) correct(s step) error {
-	v := s.visit
-	if _, err := w.bank.Reviews.Correct(w.ctx, staff[s.words["OFFICER"]][0], state.CaseID(v.id), confidential, nil); err != nil {
+	if _, err := w.bank.Reviews.Correct(w.ctx, staff[s.words["OFFICER"]][0], state.CaseID(s.visit.id), confidential, nil); err != nil {
 		return err
 	}
 	w.observe()
-	w.corrected = v.person
-	w.screenReopened(v)
-	v.isCorrecting = true
+	w.screenReopened(s.visit)
 	return nil
-}
-
-// isExemptAlert reports whether f is an alert that stops no re-authentication: a PEP's that nobody has found true,
-// in a tenant that is as new as the records.
-func (m *model) isExemptAlert(v *visit, f *finding) bool {
-	isPEP := f.kind == alert && !f.confirmed && topics[f.entry] == "role.pep"
-	return isPEP && v.kind == state.KindReauthentication
-}
-
-// mayVouchInReview reports whether an approval is in review for a reason that need not stop re-authentication.
-func (m *model) mayVouchInReview(v *visit) bool {
-	return v.state == state.InReview && (v.isCorrecting || v.has("screening.pep"))
-}
-
-// vouchesInReview reports whether, besides, nothing else has happened in its case.
-func (m *model) vouchesInReview(v *visit) bool {
-	isOnlyPEP := slices.Equal(v.reasons, []string{"screening.pep"}) && v.decidedIn == state.CaseID(v.id) && v.typed.name == "" && v.submissions == 1
-	return m.mayVouchInReview(v) && len(v.answers) == 0 && !v.isQuestioned && (v.isCorrecting || isOnlyPEP)
 }

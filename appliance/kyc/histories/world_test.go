@@ -42,8 +42,7 @@ var errImpossible = errors.New("impossible")
 
 // stage plays one history at a time. It rewinds its banks, which costs far less than making new ones.
 type stage struct {
-	testing.TB
-	dir       string
+	inMemory
 	invariant string                // if set, no other is checked
 	log       bytes.Buffer          // the errors that the bank has logged in this history
 	banks     map[string]*emptyBank // by opening
@@ -58,12 +57,7 @@ type emptyBank struct {
 }
 
 func newStage(t testing.TB) *stage {
-	dir, err := os.MkdirTemp("/dev/shm", "histories") // in memory, fsync is free
-	if err != nil {
-		dir = t.TempDir()
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return &stage{TB: t, dir: dir, invariant: os.Getenv("INVARIANT"), banks: map[string]*emptyBank{}, counts: map[string]int{}}
+	return &stage{inMemory: newInMemory(t), invariant: os.Getenv("INVARIANT"), banks: map[string]*emptyBank{}, counts: map[string]int{}}
 }
 
 // Errorf turns a failed assertion into a violation, so that its story is shrunk too.
@@ -73,9 +67,24 @@ func (s *stage) Errorf(format string, args ...any) {
 
 func (s *stage) Helper() {}
 
-func (s *stage) TempDir() string {
-	dir, err := os.MkdirTemp(s.dir, "")
-	require.NoError(s.TB, err, "creating a directory")
+// inMemory is a test whose temporary directories are in memory, where fsync is free.
+type inMemory struct {
+	testing.TB
+	dir string
+}
+
+func newInMemory(t testing.TB) inMemory {
+	dir, err := os.MkdirTemp("/dev/shm", "histories")
+	if err != nil {
+		dir = t.TempDir()
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return inMemory{t, dir}
+}
+
+func (t inMemory) TempDir() string {
+	dir, err := os.MkdirTemp(t.dir, "")
+	require.NoError(t.TB, err, "creating a directory")
 	return dir
 }
 
@@ -195,21 +204,21 @@ type world struct {
 	isEnding    bool
 	backup      *backup
 	wasRestored bool
-	// corrected is the person whose sessions staff have reopened or moved in this step, or everybody.
-	corrected string
-	// displaced holds the people whose reference or document two people have given to another in this step.
-	displaced []string
+	// These are about the present step.
+	isRestoring bool
+	decided     []*visit // by the rules or by staff
+	displaced   []*visit // two people may have given their reference or document to another face
 }
 
-const everybody = "everybody"
+func (w *world) isFinalised() bool { return w.version == command.Version }
 
 func (w *world) play(line string) {
 	w.story = append(w.story, line)
 	s := parse(line)
 	require.NotNil(w.t.TB, s.action, "the action of %q", line)
 	w.now++
-	w.corrected = ""
-	w.displaced = nil
+	w.isRestoring = false
+	w.decided, w.displaced = nil, nil
 	w.bank.Cluster.Advance(time.Minute)
 	for _, v := range w.visits {
 		v.before = v.observed
@@ -258,6 +267,7 @@ func (w *world) observe() {
 	store := w.bank.Cluster.Store
 	known := len(w.visits)
 	require.NoError(w.t, store.State.View(func(view *state.View) error {
+		w.version = uint32(view.Version())
 		rows, err := view.Sessions(kyctest.Bank, "", 1000)
 		slices.SortStableFunc(rows, func(a, b *command.Session) int { // one step can bring an application and its impostor's record
 			return cmp.Compare(min(1, len(a.AlertsOf)), min(1, len(b.AlertsOf)))
@@ -268,24 +278,23 @@ func (w *world) observe() {
 			}
 			v := w.visit(row.Id)
 			if v == nil {
-				v = &visit{id: row.Id, kind: imported, live: true}
+				v = &visit{id: row.Id, kind: imported, isSenders: yes, submitted: w.now, day: w.days}
 				if state.IsApplication(row) {
 					v.kind = kept
+				}
+				if state.IsAccountReport(row) {
+					v.kind, v.name = reported, fmt.Sprint("account", w.now)
 				}
 				if from := w.visit(row.AlertsOf); from != nil {
 					*v = *from
 					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id
-					v.customer, v.owns, v.before = false, false, observed{}
-					v.overruled = nil
-					v.accepted = acceptance{}
+					v.stands, v.before = false, observed{}
+					w.inherit(v, from)
 				}
 				w.visits = append(w.visits, v)
 			}
 			v.subject = row.Subject
 			v.observed = observeSession(view, row)
-			v.isCorrecting = v.isCorrecting && v.state == state.InReview
-			v.isOnlyReached = v.isOnlyReached && v.inCase
-			v.wasRejected = v.wasRejected || v.state == state.Rejected
 		}
 		return err
 	}), "reading the sessions")
@@ -301,6 +310,7 @@ func observeSession(view *state.View, row *command.Session) observed {
 	o.person = cmp.Or(subject.GetPerson(), row.Subject)
 	person, _ := view.Subject(row.Tenant, o.person)
 	o.relationship = person.GetRelationship()
+	o.status, _ = view.CustomerStatus(row.Tenant, row.Subject) // an erased subject has none
 	if c, err := view.Case(row.Tenant, row.Id); err == nil {
 		o.decidedIn = state.DecidingCaseID(c)
 		o.inCase = c.State != state.CaseDecided
@@ -308,6 +318,7 @@ func observeSession(view *state.View, row *command.Session) observed {
 		for _, vote := range state.Votes(c) {
 			o.voters = append(o.voters, vote.By.GetId())
 		}
+		o.isReached = o.inCase && (slices.Contains(c.Reasons, "finding.shared") || slices.Contains(c.Reasons, "screening.same_face"))
 		o.hasAlertCase = o.inCase && (slices.Contains(c.Reasons, "screening.hit") || slices.Contains(c.Reasons, "screening.pep"))
 	}
 	return o
@@ -328,6 +339,9 @@ func (w *world) describe(refusal error) string {
 			parts = append(parts, fmt.Sprint(v, " ", v.state, " ", v.reasons))
 		default:
 			parts = append(parts, fmt.Sprint(v, " ", v.state))
+		}
+		if v.status != v.before.status && v.before.state != "" && v.state != state.Erased && v == w.visitsOf(v)[0] {
+			parts = append(parts, fmt.Sprintf("%s is %s", cmp.Or(v.reference, v.name), cmp.Or(v.status, "no customer")))
 		}
 		if v.person != v.before.person && v.person != v.subject {
 			parts = append(parts, v.name+" linked")
