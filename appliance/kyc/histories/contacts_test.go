@@ -54,7 +54,8 @@ func (m *model) isThisCustomer(v, o *visit) truth {
 	}
 	hasOtherFace := o.look() != "" && o.showsFace(v.look()) != yes
 	hasEnded := o.relationship == state.RelationshipEnded && o.endedIn >= o.submitted
-	return min(isSame, is(o.stands && !hasEnded), surelyIf(!o.inCase && !hasOtherFace))
+	isUnmonitored := o.kind == imported && o.state == state.Unmonitored && len(m.standing(o)) > 0
+	return min(isSame, between(o.stands, isUnmonitored), is(!hasEnded), surelyIf(!o.inCase && !hasOtherFace))
 }
 
 func (m *model) isOwnAttempt(v, o *visit) truth {

@@ -42,7 +42,9 @@ func (m *model) isHeld(v *visit) (held truth, why string) {
 		holds := m.isOwn(v, f)
 		switch source := m.visit(f.source); {
 		case f.isConfirmed:
-			holds = min(holds, not(anyOf(own, func(o *visit) truth { return m.isOverruled(o, f) })))
+			isOverruled := anyOf(own, func(o *visit) truth { return m.isOverruled(o, f) })
+			isWaiting := some(own, func(o *visit) bool { return o.isReached && o.stands }) // no application decides the customer's case
+			holds = min(holds, max(not(isOverruled), perhapsIf(isWaiting)))
 		case f.kind == alert:
 			holds = min(holds, is(topics[f.entry] != "role.pep"))
 		case f.kind == doubt && source.person == v.person && source.stands:

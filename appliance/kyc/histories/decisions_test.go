@@ -196,6 +196,9 @@ func (w *world) rejectedByStaff(v *visit, by verdict) {
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.state == state.Rejected && o.before.state != state.Rejected }) {
 		w.decided = append(w.decided, o)
 		w.checkAlone(v, o)
+		if o.isRejected && !o.hasFault("replayed") { // an appeal may end with another reason
+			o.isSenders = max(o.isSenders, maybe)
+		}
 		o.isSenders = min(o.isSenders, not(min(by.gave("other_person"), w.showsVictim(o))))
 		w.rejected(o, by, surelyIf(o == v))
 	}

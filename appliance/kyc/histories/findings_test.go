@@ -98,8 +98,8 @@ func (m *model) isOverruled(v *visit, f *finding) truth {
 		return m.weighedSince(v, f.entry, f.since, f.since, false)
 	}
 	since := f.since
-	for _, o := range filter(m.findings, func(o *finding) bool { return o.kind == f.kind && o.entry == f.entry && o.isConfirmed == f.isConfirmed }) {
-		if o.source == f.source { // repeating a finding need not change it
+	for _, o := range m.findingsOf(m.visit(f.source)) {
+		if o.entry == f.entry && o.isConfirmed == f.isConfirmed { // a further finding of the same strength changes nothing
 			since = min(since, o.since)
 		}
 	}
