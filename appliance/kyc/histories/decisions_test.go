@@ -225,7 +225,7 @@ func (w *world) rejected(v *visit, by verdict, isMeant truth) {
 	w.raise(v, fraud, isFraud)
 	v.isSenders = min(v.isSenders, max(not(by.gave("not_live")), perhapsIf(v.isRejected || w.find(v, alert) != nil)))
 
-	w.takeBack(v, min(not(by.gave("document_not_valid", "withdrawn", "listed")), isMeant))
+	w.takeBack(v, min(not(by.gave("document_not_valid", "withdrawn", "listed", "blocklisted")), isMeant))
 	if v.state == state.Rejected {
 		if !v.wasOverruled || v.stands {
 			v.changed = w.now
