@@ -68,7 +68,8 @@ func (r *Assessment) contacts() (all []contact) {
 			if isOwn {
 				c.ways = append(c.ways, ByReference)
 			}
-			if r.hasFaceOf(x) && (isOwn || !isLookAlike) {
+			isToldApart := isLookAlike && !isOwn && !state.IsStranger(x) // the answer was about the customer's face
+			if r.hasFaceOf(x) && !isToldApart {
 				c.ways = append(c.ways, ByFace)
 			}
 			if shareAny(x.Marks.GetDocuments(), a.Documents) {
