@@ -53,9 +53,14 @@ func (n *Node) openKYC() error {
 	if err != nil {
 		return err
 	}
-	n.webhooks = webhook.New(webhook.Config{Backend: n.backend,
+	n.webhooks = webhook.New(webhook.Config{
+		Backend:        n.backend,
 		IsLeader:       func() bool { return n.isEventSender() && n.isServing() },
-		LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
+		LeaderAttempts: n.fetchLeaderAttempts,
+		Allow:          n.WebhookNetworks,
+		Authority:      n.WebhookAuthority,
+		Dialer:         n.EgressDialer,
+	})
 	n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks, OffersTestWallet: n.Demo && n.acceptsSpecimens()})
 	if err != nil {
 		return err
@@ -66,18 +71,36 @@ func (n *Node) openKYC() error {
 	if err != nil {
 		return err
 	}
-	n.tenantKeys = tenantkey.New(tenantkey.Config{Backend: n.backend, HSM: n.hsm, Peers: n.rpc, Name: n.directory.Name, Locked: n.dropPlaintext,
-		Every: n.TenantKeyEvery, Unlocked: func(string) {
+	n.tenantKeys = tenantkey.New(tenantkey.Config{
+		Backend: n.backend,
+		HSM:     n.hsm,
+		Peers:   n.rpc,
+		Name:    n.directory.Name,
+		Locked:  n.dropPlaintext,
+		Every:   n.TenantKeyEvery,
+		Unlocked: func(string) {
 			n.faces.Wake()
 			n.screening.Wake()
-		}})
+		},
+	})
 	folder := filepath.Join(n.Data, "gallery")
 	if err := disk.MkdirAll(folder); err != nil {
 		return err
 	}
-	n.faces = faces.NewManager(faces.ManagerConfig{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
-		Spaces: faces.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
-		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock, IsBusy: n.isHalfBusy})
+	n.faces = faces.NewManager(faces.ManagerConfig{
+		State:       n.state,
+		Keys:        n.seal,
+		Dir:         folder,
+		HasSpace:    n.hasSpace,
+		Spaces:      faces.SpacesOf(n.models),
+		FPIR:        n.policies.FPIR,
+		Log:         n.Log,
+		Rand:        n.Rand,
+		Fatal:       n.fail,
+		Loaded:      n.jobs.Resume,
+		AwaitUnlock: n.tenantKeys.AwaitUnlock,
+		IsBusy:      n.isHalfBusy,
+	})
 	evidenceBytes, _ := records.MemoryLimits(packs.TotalMemory())
 	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes), Walks: n.walks}
 	n.screening = screening.New(screening.Config{
@@ -106,10 +129,27 @@ func (n *Node) openKYC() error {
 
 func (n *Node) kycConfig() kyc.Config {
 	_, memoBytes := records.MemoryLimits(packs.TotalMemory())
-	return kyc.Config{Store: n.records, Engine: n.engine, Models: n.models, Verifier: n.verifier, Policies: n.policies, Peers: n.rpc, MemoBytes: memoBytes,
-		Galleries: n.faces, Screening: n.screening, Jobs: n.jobs, Rollout: n.rollout, Nodes: kycNodes{n.members, n}, Metrics: n.metrics,
-		Attempts: n.Attempts, Connectors: n.connectors, PackStatuses: n.packStatuses, CaptureURL: n.linkBase(), Fatal: n.fail,
-		PrecheckTimeout: n.PrecheckTimeout}
+	return kyc.Config{
+		Store:           n.records,
+		Engine:          n.engine,
+		Models:          n.models,
+		Verifier:        n.verifier,
+		Policies:        n.policies,
+		Peers:           n.rpc,
+		MemoBytes:       memoBytes,
+		Galleries:       n.faces,
+		Screening:       n.screening,
+		Jobs:            n.jobs,
+		Rollout:         n.rollout,
+		Nodes:           kycNodes{n.members, n},
+		Metrics:         n.metrics,
+		Attempts:        n.Attempts,
+		Connectors:      n.connectors,
+		PackStatuses:    n.packStatuses,
+		CaptureURL:      n.linkBase(),
+		Fatal:           n.fail,
+		PrecheckTimeout: n.PrecheckTimeout,
+	}
 }
 
 // openOperations creates the audit log, the staff's accounts, and the services that keep the data and its keys safe.
@@ -118,20 +158,46 @@ func (n *Node) openOperations() (err error) {
 	if err := disk.MkdirAll(audited); err != nil {
 		return err
 	}
-	n.staff = staff.New(staff.Config{Backend: n.backend, Allow: n.ProviderNetworks, Proxies: n.ProviderProxies, Dialer: n.EgressDialer,
-		DemoSecret: n.demoSecret})
-	n.auditLog, err = auditlog.Open(auditlog.Config{Backend: n.backend, Dir: audited, KeyRotator: n.distributor, IsLeader: n.raft.IsLeader,
-		Witness: func() (*trust.Witness, error) { return n.identity.Witness(n.proposer.Node) }, Others: n.rpc, Tick: n.anchorLogs, Version: n.Version,
-		ActorName: n.staff.ActorName})
+	n.staff = staff.New(staff.Config{
+		Backend:    n.backend,
+		Allow:      n.ProviderNetworks,
+		Proxies:    n.ProviderProxies,
+		Dialer:     n.EgressDialer,
+		DemoSecret: n.demoSecret,
+	})
+	n.auditLog, err = auditlog.Open(auditlog.Config{
+		Backend:    n.backend,
+		Dir:        audited,
+		KeyRotator: n.distributor,
+		IsLeader:   n.raft.IsLeader,
+		Witness:    func() (*trust.Witness, error) { return n.identity.Witness(n.proposer.Node) },
+		Others:     n.rpc,
+		Tick:       n.anchorLogs,
+		Version:    n.Version,
+		ActorName:  n.staff.ActorName,
+	})
 	if err != nil {
 		return err
 	}
-	n.archive = archiver.New(archiver.Config{Proposer: n.proposer, Cluster: n.cluster, State: n.state, Keys: n.seal, Blobs: n.blobs, Raft: n.raft,
-		Voters: n.voters, Checkpoint: n.auditLog.Checkpoint, Peers: n.rpc, Name: n.directory.Name, Dir: filepath.Join(n.Data, "backup"),
-		Every: n.BackupEvery, Log: n.Log, HasSpace: n.hasSpace,
+	n.archive = archiver.New(archiver.Config{
+		Proposer:   n.proposer,
+		Cluster:    n.cluster,
+		State:      n.state,
+		Keys:       n.seal,
+		Blobs:      n.blobs,
+		Raft:       n.raft,
+		Voters:     n.voters,
+		Checkpoint: n.auditLog.Checkpoint,
+		Peers:      n.rpc,
+		Name:       n.directory.Name,
+		Dir:        filepath.Join(n.Data, "backup"),
+		Every:      n.BackupEvery,
+		Log:        n.Log,
+		HasSpace:   n.hasSpace,
 		Drill: func(ctx context.Context, a *backup.Archive, k *backup.KeyArchive, branch uint64, dir string) (map[string]string, error) {
 			return offline.NodeDrill(ctx, n.seal, a, k, branch, dir)
-		}})
+		},
+	})
 	n.tier = tier.New(tier.Config{
 		Proposer:  n.proposer,
 		Cluster:   n.cluster,
@@ -150,11 +216,23 @@ func (n *Node) openOperations() (err error) {
 	})
 	n.walks.Add(n.tier.Jobs)
 	n.archive.Tier = n.tier // each repairs its pictures from the other
-	n.keyRotator = keyrotation.NewRotator(keyrotation.Rotator{Distributor: n.distributor, Schedule: n.Renewals, CompactLog: n.raft.Compact,
-		ReplicatedIndex: n.minPeerApplied, Signers: keyrotation.SigningKeys{AuditLog: n.auditLog, Members: n.members, State: n.state}})
+	n.keyRotator = keyrotation.NewRotator(keyrotation.Rotator{
+		Distributor:     n.distributor,
+		Schedule:        n.Renewals,
+		CompactLog:      n.raft.Compact,
+		ReplicatedIndex: n.minPeerApplied,
+		Signers:         keyrotation.SigningKeys{AuditLog: n.auditLog, Members: n.members, State: n.state},
+	})
 
-	forward := forwarding.Config{Dir: filepath.Join(n.Data, "forward"), Logs: n.auditLog, IsLeader: n.isEventSender, Node: n.proposer.Node,
-		Version: n.Version, Log: n.Log, Now: n.Now}
+	forward := forwarding.Config{
+		Dir:      filepath.Join(n.Data, "forward"),
+		Logs:     n.auditLog,
+		IsLeader: n.isEventSender,
+		Node:     n.proposer.Node,
+		Version:  n.Version,
+		Log:      n.Log,
+		Now:      n.Now,
+	}
 	if forward.Sinks, err = forwarding.ParseSinks(n.Forward); err != nil {
 		return err
 	}
@@ -223,8 +301,14 @@ func (n *Node) openAPI() error {
 	if err != nil {
 		return err
 	}
-	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
-		HasSpace: n.hasSpace, Version: n.Version})
+	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{
+		Backend:  n.backend,
+		AuditLog: n.auditLog,
+		Blobs:    n.replica,
+		Dir:      n.Data,
+		HasSpace: n.hasSpace,
+		Version:  n.Version,
+	})
 	finaliser := &finalise.Service{Backend: n.backend, Members: n.members, GoLive: n.goLive, AuditLog: n.auditLog, Policies: n.policies}
 	n.admin = admin.New(admin.Config{
 		Backend:       n.backend,
@@ -238,18 +322,42 @@ func (n *Node) openAPI() error {
 		Closing:       n.jobs.Pause,
 		Closed:        n.onSealed,
 	})
-	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
-		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
-		Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})
+	n.hsmSlots = hsmseal.New(hsmseal.Config{
+		Counter:  hsmseal.Counter{Backend: n.backend, Peers: n.rpc},
+		Keys:     n.seal,
+		Settings: n.HSM,
+		Client:   n.hsm,
+		Unseal:   n.admin.AutoUnseal,
+		Enforce:  n.admin.EnforceSealPolicy,
+		Alarm:    func(problem string) { n.setAlarm(watch.HSMFailing, problem) },
+		Fatal:    n.fail,
+		Log:      n.Log,
+	})
 	tokens := idp.NewTokens(idp.TokenConfig{Backend: n.backend, Allow: n.ProviderNetworks, Proxies: n.ProviderProxies, Dialer: n.EgressDialer})
 	fonts := document.NewFonts(n.Font, n.FontsDir)
 	for _, err := range fonts.Problems() {
 		n.Log.Warn("PDF reports will lack a font of --fonts-dir", "error", err)
 	}
-	reports := reporting.New(reporting.Config{Store: n.records, Customers: n.kyc.Subjects, Reviews: n.kyc.Reviews, Screening: n.screening, AuditLog: n.auditLog,
-		Pictures: n.kyc.Sessions, BlockReasons: n.kyc.Faces, Names: n.staff, Fonts: fonts, Version: n.Version,
-		Installation: reporting.Installation{Policies: n.policies, Staff: n.staff, Backup: n.archive, Keys: n.keyRotator,
-			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})
+	reports := reporting.New(reporting.Config{
+		Store:        n.records,
+		Customers:    n.kyc.Subjects,
+		Reviews:      n.kyc.Reviews,
+		Screening:    n.screening,
+		AuditLog:     n.auditLog,
+		Pictures:     n.kyc.Sessions,
+		BlockReasons: n.kyc.Faces,
+		Names:        n.staff,
+		Fonts:        fonts,
+		Version:      n.Version,
+		Installation: reporting.Installation{
+			Policies:     n.policies,
+			Staff:        n.staff,
+			Backup:       n.archive,
+			Keys:         n.keyRotator,
+			NodeSettings: n.auditedSettings,
+			SBOM:         n.SBOM,
+		},
+	})
 
 	n.kyc.Approvals.Settlers = n.settlers()
 	n.kyc.Approvals.UserName = n.staff.NameInRow

@@ -284,13 +284,13 @@ func (a *applier) showCaseInApprovals(leader *command.Case) error {
 // newView returns the row of an approval that is in review without a reason of its own. It keeps the history of an earlier case.
 func (a *applier) newView(had caseRow) *command.Case {
 	s, now := had.session, a.MonotonicTime()
-	desk := cmp.Or(had.GetDesk(), QueueCompliance) // only compliance reopens a decision of the rules
+	queue := cmp.Or(had.GetDesk(), QueueCompliance) // only compliance reopens a decision of the rules
 	c := &command.Case{
 		Tenant:   s.Tenant,
 		Session:  s.Id,
 		Subject:  s.Subject,
-		Triage:   &command.Triage{Priority: lowestPriority, WithinNs: int64(defaultReviewTime), Desk: desk, Second: had.GetTriage().GetSecond()},
-		Desk:     desk,
+		Triage:   &command.Triage{Priority: lowestPriority, WithinNs: int64(defaultReviewTime), Desk: queue, Second: had.GetTriage().GetSecond()},
+		Desk:     queue,
 		OpenedNs: now,
 		DueNs:    now + int64(defaultReviewTime),
 		Steps:    slices.Clone(had.GetSteps()),

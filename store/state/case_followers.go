@@ -69,7 +69,9 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 		if err != nil {
 			return err
 		}
-		s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
+		s.State = InReview
+		s.Outcome = InReview
+		s.FinishedNs = a.ProposedAtNs
 		a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 		if err := a.saveAndNotify(s); err != nil {
 			return err
@@ -86,7 +88,7 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 	}
 	a.Del(table.Deadlines, row)
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(tenant, session))
-	if errors.Is(err, ErrNotFound) || err == nil && !hasCustomerFace(s) {
+	if errors.Is(err, ErrNotFound) || (err == nil && !hasCustomerFace(s)) {
 		return nil
 	}
 	if err != nil {

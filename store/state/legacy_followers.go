@@ -54,7 +54,7 @@ func (a *applier) joinCases(s *command.Session) error {
 		return nil
 	}
 	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
-	if errors.Is(err, ErrNotFound) || err == nil && !isUndecidedHitCase(c) {
+	if errors.Is(err, ErrNotFound) || (err == nil && !isUndecidedHitCase(c)) {
 		return nil
 	}
 	if err != nil {
@@ -158,13 +158,22 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 		if err != nil {
 			return nil, db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)
 		}
-		if id == c.Session || (!IsCleared(s) || IsReauthentication(s)) && s.State != InReview {
+		isApproval := IsCleared(s) && !IsReauthentication(s)
+		if id == c.Session || (!isApproval && s.State != InReview) {
 			continue
 		}
 		f, err := db.Load[command.Case](a, table.Cases, table.Key(c.Tenant, id))
 		if errors.Is(err, ErrNotFound) {
-			f, err = &command.Case{Tenant: s.Tenant, Session: id, Subject: s.Subject, State: CaseDecided, Triage: proto.CloneOf(c.Triage),
-				Reasons: s.Reasons, OpenedNs: c.OpenedNs, DueNs: c.DueNs}, nil
+			f, err = &command.Case{
+				Tenant:   s.Tenant,
+				Session:  id,
+				Subject:  s.Subject,
+				State:    CaseDecided,
+				Triage:   proto.CloneOf(c.Triage),
+				Reasons:  s.Reasons,
+				OpenedNs: c.OpenedNs,
+				DueNs:    c.DueNs,
+			}, nil
 		}
 		if err != nil {
 			return nil, err
@@ -213,10 +222,19 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 		a.addStep(f, &command.Step{Action: StepReopen, Reason: listChanged})
 	}
 	for _, vote := range Votes(leader) { // without the notes, which are sealed for the leader
-		f.Steps = append(f.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: vote.Outcome, Reason: vote.Reason,
-			Location: vote.Location, Weighed: vote.Weighed})
+		f.Steps = append(f.Steps, &command.Step{
+			Action:   StepDecide,
+			By:       vote.By,
+			AtNs:     vote.AtNs,
+			Outcome:  vote.Outcome,
+			Reason:   vote.Reason,
+			Location: vote.Location,
+			Weighed:  vote.Weighed,
+		})
 	}
-	f.State, f.Follows, f.Desk = CaseDecided, leader.Session, QueueCompliance
+	f.State = CaseDecided
+	f.Follows = leader.Session
+	f.Desk = QueueCompliance
 	if p.Outcome == Approved { // an entry can enrol one customer, so a TICK moves the face
 		if a.Get(table.Templates, k) != nil {
 			a.Put(table.Deadlines, rule.DeadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)

@@ -118,7 +118,8 @@ func legacyProposalsIn(row proto.Message, home string, policy ProposalKind) (all
 			add(ProposedTrust, version.Id, version.By, version.AtNs)
 		}
 		for _, deletion := range row.Deletions {
-			add(legacyDeletionKind(deletion.Object), strings.TrimPrefix(deletion.Object, legacyDismissal), deletion.Proposal.GetBy(), deletion.Proposal.GetAtNs())
+			object := strings.TrimPrefix(deletion.Object, legacyDismissal)
+			add(legacyDeletionKind(deletion.Object), object, deletion.Proposal.GetBy(), deletion.Proposal.GetAtNs())
 		}
 		for _, r := range row.Requests {
 			if r.ApprovedBy == nil {

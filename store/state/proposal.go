@@ -73,7 +73,8 @@ func hasProposerLeft(r db.Reader, tenant string, p *command.Proposal) (bool, err
 	k := table.Key(tenant, p.By.GetId())
 	c, err1 := db.LoadOptional[command.Client](r, table.Clients, k)
 	u, err2 := db.LoadOptional[command.User](r, table.Users, k)
-	return c.GetRevokedNs() != 0 || u.GetDisabledNs() != 0 || u.GetLapsedNs() != 0 && u.LapsedNs >= p.AtNs, errors.Join(err1, err2)
+	hasLostRole := u.GetLapsedNs() != 0 && u.LapsedNs >= p.AtNs
+	return c.GetRevokedNs() != 0 || u.GetDisabledNs() != 0 || hasLostRole, errors.Join(err1, err2)
 }
 
 // hasAdministratorLeft reports whether a platform administrator was revoked or disabled, or has lost the role.

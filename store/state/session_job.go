@@ -46,7 +46,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 		return err
 	}
 	again := AwaitsRetake(s)
-	if p.Outcome != Approved && p.Outcome != Rejected && p.Outcome != InReview || p.Result == nil {
+	if (p.Outcome != Approved && p.Outcome != Rejected && p.Outcome != InReview) || p.Result == nil {
 		return rule.Refuse(Malformed)
 	}
 	hasWaited, err := a.endWaitForList(s, p)
@@ -104,7 +104,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 	a.countResult(s, p, isFirstResult && !beginsWait)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
-	s.Assurance, s.Presence, s.CloningExcluded = p.Assurance, p.Presence, p.CloningExcluded
+	s.Assurance = p.Assurance
+	s.Presence = p.Presence
+	s.CloningExcluded = p.CloningExcluded
 	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	if err := a.Store(table.Results, table.Key(a.Tenant, s.Id), p.Result); err != nil {
 		return err

@@ -69,8 +69,10 @@ func TestStatus(t *testing.T) {
 			b.ActivateList(banktest.Entry("w-1", rafael, "sanctions"))
 			b.Onboard("K-1", rafael)
 		}, state.StatusClear, customers.Verified},
-		"an application in review": {func(_ *testing.T, b *banktest.Bank, _ *session.Session) { b.OpenCase("K-1", emeka) }, state.StatusClear, customers.Verified},
-		"a reopening":              {func(_ *testing.T, b *banktest.Bank, s *session.Session) { b.Reopen(s) }, state.StatusHeld, customers.UnderReview},
+		"an application in review": {func(_ *testing.T, b *banktest.Bank, _ *session.Session) {
+			b.OpenCase("K-1", emeka)
+		}, state.StatusClear, customers.Verified},
+		"a reopening": {func(_ *testing.T, b *banktest.Bank, s *session.Session) { b.Reopen(s) }, state.StatusHeld, customers.UnderReview},
 		"a revocation": {func(_ *testing.T, b *banktest.Bank, s *session.Session) {
 			b.Reopen(s)
 			b.Reject(b.Officer, s, state.ReasonNotValid)

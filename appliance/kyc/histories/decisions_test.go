@@ -36,7 +36,9 @@ func (w *world) show(v *visit) {
 	isOther := face != v.face || portrait != v.portrait || (v.document != "" && (v.document != passports[name].Number || v.hasFault("blurred")))
 	v.isMixed = v.isMixed || (v.submitted > 0 && isOther)
 	v.face, v.portrait = face, portrait
-	v.day, v.submitted, v.touched = w.days, w.now, w.now
+	v.day = w.days
+	v.submitted = w.now
+	v.touched = w.now
 	v.isSenders = between(face != "" && !v.hasFault("replayed", "dim"), !v.hasFault("replayed"))
 	v.cameFrom(carrierOf(v.passport, v.selfie))
 

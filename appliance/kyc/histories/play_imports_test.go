@@ -209,14 +209,18 @@ func (w *world) pictured(v *visit, f *importFile) {
 		w.withdrewPhotograph(v)
 	}
 	w.entries = filter(w.entries, func(e *entry) bool { return e.source != v.id || e.face == "" })
-	v.faceFrom, v.face, v.document = f, "", ""
+	v.faceFrom = f
+	v.face = ""
+	v.document = ""
 	v.isReplaced = min(v.isReplaced, maybe)
 	v.touched = w.now
 	if f == nil {
 		return
 	}
 
-	v.face, v.document, v.day = f.face(), passports[f.scan].Number, w.days
+	v.face = f.face()
+	v.document = passports[f.scan].Number
+	v.day = w.days
 	v.shown = append(slices.Clip(v.shown), v.face)
 	e := &entry{source: v.id, step: w.now, day: w.days, people: 2, isRow: true, identity: f.row, face: v.face, document: v.document, isSelfie: true}
 	e.names = []identity{f.row, identityOf(f.scan)}

@@ -40,7 +40,8 @@ func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradi
 }
 
 func (c Contradiction) rank() int {
-	return slices.Index([]bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.takesTwo(), true}, true)
+	ranks := []bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.takesTwo(), true}
+	return slices.Index(ranks, true)
 }
 
 // contradictionsOf calls add with the conflicts of a person's approvals, and with whoever shares that person's findings.

@@ -112,7 +112,9 @@ func TestTakeoverMarksOnlyItsSession(t *testing.T) {
 func TestEachApplicationIsDecidedAlone(t *testing.T) {
 	b := banktest.New(t)
 	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
-	first, second, third := b.Onboard("K-1", emeka), b.Onboard("K-1", emeka), b.Onboard("K-1", emeka)
+	first := b.Onboard("K-1", emeka)
+	second := b.Onboard("K-1", emeka)
+	third := b.Onboard("K-1", emeka)
 	require.ElementsMatch(t, []string{first.Id, second.Id, third.Id}, openCases(t, b), "the open cases")
 
 	b.Judge(b.Officer, first, "p-1", "false_positive")
@@ -151,7 +153,9 @@ func TestEveryCauseJoinsTheCustomersCase(t *testing.T) {
 
 func TestApprovalClearsNoDoubtThatItWasNotAbout(t *testing.T) {
 	b := banktest.New(t)
-	first, second, third := b.Onboard("K-1", emeka), b.Onboard("K-1", emeka), b.Onboard("K-1", emeka)
+	first := b.Onboard("K-1", emeka)
+	second := b.Onboard("K-1", emeka)
+	third := b.Onboard("K-1", emeka)
 	b.Reopen(third)
 	b.Reopen(second)
 	require.Equal(t, []string{second.Id}, openCases(t, b), "the open cases after both reopenings")

@@ -177,8 +177,17 @@ func (p *Standing) addBlocked(v *state.View, u *command.Subject) error {
 	if err != nil {
 		return err
 	}
-	p.add(&Finding{Kind: Blocklist, Confirmed: true, Since: timeOf(b.CreatedNs), Subject: u.Id, Source: b.Id, key: b.Id, compliance: true,
-		madeFrom: b.Session, faces: []*command.Session{{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}}})
+	p.add(&Finding{
+		Kind:       Blocklist,
+		Confirmed:  true,
+		Since:      timeOf(b.CreatedNs),
+		Subject:    u.Id,
+		Source:     b.Id,
+		key:        b.Id,
+		compliance: true,
+		madeFrom:   b.Session,
+		faces:      []*command.Session{{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}},
+	})
 	return nil
 }
 

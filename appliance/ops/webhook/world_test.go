@@ -109,7 +109,8 @@ func foundAs(t testing.TB, isTrial bool) *world {
 	w.s, err = state.Open(filepath.Join(dir, "state.db"), true)
 	must(t, err)
 	t.Cleanup(func() { w.s.Close() })
-	w.do(command.Type_FOUND, audit.ClusterFound, &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: command.Version, Trial: isTrial})
+	found := &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: command.Version, Trial: isTrial}
+	w.do(command.Type_FOUND, audit.ClusterFound, found)
 	key, err := w.keys.NewTenant(bank)
 	must(t, err)
 	w.do(command.Type_SETUP, audit.SetupComplete,

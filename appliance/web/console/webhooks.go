@@ -68,11 +68,19 @@ func (v *requestContext) webhookView(w api.Webhook) api.Webhook {
 
 func webhookForm(address string, s webhook.Subscription) ui.WebhookForm {
 	f := ui.WebhookForm{URL: address, Reference: s.Reference}
-	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
-		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased",
-		state.EventStaffAsked: "A customer asks for staff", state.EventRectified: "A name is corrected", state.EventUnlinked: "Two records are separated",
-		state.EventConsentWithdrawn: "Consent is withdrawn", state.EventDue: "A review is due, or a document expires",
-		state.EventStatusChanged: "A customer’s status changes"}
+	texts := map[string]string{
+		state.EventDecided:          "A verification is decided",
+		state.EventReturned:         "Another picture is needed",
+		state.EventFailed:           "A verification has failed",
+		state.EventExpired:          "A verification has expired",
+		state.EventErased:           "A verification is erased",
+		state.EventStaffAsked:       "A customer asks for staff",
+		state.EventRectified:        "A name is corrected",
+		state.EventUnlinked:         "Two records are separated",
+		state.EventConsentWithdrawn: "Consent is withdrawn",
+		state.EventDue:              "A review is due, or a document expires",
+		state.EventStatusChanged:    "A customer’s status changes",
+	}
 	names := map[string]string{state.KindIdentity: "Identity verifications", state.KindReauthentication: "Re-authentications",
 		state.KindDocument: "Document checks"}
 	for _, k := range state.WebhookKinds() {

@@ -59,7 +59,8 @@ func newBank(t *testing.T) *bank {
 	}))
 	t.Cleanup(receiver.Close)
 	home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]any{"url": receiver.URL, "with_subject_ref": true,
-		"additional_events": []string{"session.rectified", "subject.unlinked", "subject.consent_withdrawn", "subject.due", "subject.status_changed"}})).Want(t, 201)
+		"additional_events": []string{"session.rectified", "subject.unlinked", "subject.consent_withdrawn", "subject.due",
+			"subject.status_changed"}})).Want(t, 201)
 	return b
 }
 

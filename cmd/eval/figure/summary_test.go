@@ -67,7 +67,8 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
-		"measurements.md":     {"| 123.0 a minute", "| release 1.2.3, a machine |", notMeasured + " verifications fail", "\n## Details\n\nkept\n", "1 of 270 crude"},
+		"measurements.md": {"| 123.0 a minute", "| release 1.2.3, a machine |", notMeasured + " verifications fail",
+			"\n## Details\n\nkept\n", "1 of 270 crude"},
 		"plots/approvals.svg": {"honest customers, 93;", "altered documents, 0.4;"},
 		"plots/recovery.svg":  {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
 		"../../README.md":     {"on two cores | 123.0 |", notMeasured + " %", "45 of 51 card fronts", " |\n| own | 1 |\n"},

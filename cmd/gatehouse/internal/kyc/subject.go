@@ -40,7 +40,10 @@ Example:
   gatehouse subject search - --purpose support`,
 		Purpose: true, Run: runSubjectSearch,
 	}, {
-		Name: "subject status", Args: "FILE --purpose WHY", Online: true, Summary: "show whether the customer with a reference is clear, held or ended",
+		Name:    "subject status",
+		Args:    "FILE --purpose WHY",
+		Online:  true,
+		Summary: "show whether the customer with a reference is clear, held or ended",
 		Manual: `
 Reads your reference for the customer from FILE (- is stdin), so that it stays out of the
 shell's history and the process list. Prints clear, held or ended, and no reason. It prints
@@ -49,7 +52,8 @@ is refused. The access and its purpose are logged, but not the reference.
 
 Example:
   gatehouse subject status - --purpose support`,
-		Purpose: true, Run: runSubjectStatus,
+		Purpose: true,
+		Run:     runSubjectStatus,
 	}, {
 		Name: "subject screening", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show a person's screening alerts and judgements",
 		Manual: `
