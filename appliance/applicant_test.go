@@ -119,12 +119,13 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 	t.Run("a minor", func(t *testing.T) {
 		c := staff(n.Tenant(t))
 		child := drawPassport(t, "MÜLLER", "HANS PETER", time.Now().AddDate(-16, -1, 0))
-		verifyExpectingRules(t, c, appliancetest.Request("1"), child, "document.minimum_age.failed")
+		first := verifyExpectingRules(t, c, appliancetest.Request("1"), child, "document.minimum_age.failed")
 		settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_age: 16\n"})
 		if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); !strings.Contains(a.Text(t, "differences"), "is:approved") {
 			t.Errorf("dry run of the settings: %s", a.Body)
 		}
 		c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
+		c.Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=legal", nil).Want(t, 200) // or it would be an earlier contact
 		verifyExpectingRules(t, c, appliancetest.Request("1"), child)
 		rules := appliancetest.JSON(map[string]string{"document": "format: 1\nname: bank\nversion: 1\nextends: default\nrules:\n" +
 			"- {id: young, when: 'age < 17 && issuer == \"UTO\"', outcome: review, reason: young, text: too young}\n"})

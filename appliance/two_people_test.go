@@ -77,8 +77,12 @@ func TestRemovingATenantsKeyTakesTwo(t *testing.T) {
 		return anna.Do(t, "PUT", path, appliancetest.JSON(`{"hsm_key":"her own","create":true}`))
 	}
 	move().Refused(t, "awaits-approval")
-	id := anna.Do(t, "DELETE", path, nil).Refused(t, "awaits-approval").Text(t, "proposal")
-	ben.Do(t, "PUT", "/v1/approvals/"+id, nil).Want(t, 200)
-	move().Refused(t, "awaits-approval")
+	approveRemoval := func() {
+		id := anna.Do(t, "DELETE", path, nil).Refused(t, "awaits-approval").Text(t, "proposal")
+		ben.Do(t, "PUT", "/v1/approvals/"+id, nil).Want(t, 200)
+	}
+	approveRemoval()
+	move().Refused(t, "awaits-approval") // and it replaces the approved removal
+	approveRemoval()
 	anna.Do(t, "DELETE", path, nil).Want(t, 200)
 }
