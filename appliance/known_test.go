@@ -75,8 +75,6 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	reviewer := home.Key(t, access.Reviewer)
 	claimed := reviewer.Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")
 	reviewer.Do(t, "POST", "/v1/cases/"+claimed+"/decision", appliancetest.JSON(map[string]string{"outcome": "approved", "reason": "same_person"})).Want(t, 200)
-	_, got = verifyCustomer(t, home, "customer 3", p.Document, p.Selfie)
-	assert.Contains(t, got, "face.unique.failed", "under another reference, once approved")
 
 	// A returning person without a reference is recognised by face and document together, and is erased as
 	// one subject.
@@ -88,6 +86,8 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	if state, rules := verifyCustomer(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
 		t.Errorf("with it again: %s %v", state, rules)
 	}
+	_, got = verifyCustomer(t, home, "customer 3", p.Document, p.Selfie)
+	assert.Contains(t, got, "face.unique.failed", "under another reference, once approved")
 	erased := rules.Do(t, "DELETE", "/v1/subjects/"+back.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
 	assert.Equal(t, "1", erased.Text(t, "linked"), "linked: %s", erased.Body)
 	var known struct{ Subjects struct{ Compared int } }

@@ -78,8 +78,9 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 				if its, _ := v.Case(s.Tenant, s.Id); s.Outcome == state.InReview && (its == nil || state.AwaitsList(its)) {
 					first = false // it waits for a list, or has ended while it did
 				}
-				note(tally.CountApproved, first && s.Outcome == state.Approved)
-				note(tally.CountReview, first && s.Outcome == state.InReview)
+				wasApproved := s.Outcome == state.Approved || s.Past.GetApproved() // the same entry may take it into its customer's case
+				note(tally.CountApproved, first && wasApproved)
+				note(tally.CountReview, first && s.Outcome == state.InReview && !wasApproved)
 				note(tally.CountRejected, first && s.Outcome == state.Rejected)
 				waits := has(tally.CountReview) && !has(tally.CountReviewApproved) && !has(tally.CountReviewRejected)
 				note(tally.CountReviewApproved, waits && s.Outcome == state.Approved)

@@ -55,7 +55,8 @@ func (s *Service) hasOnlyInnocentReasons(c contact) (bool, error) {
 	for i, reason := range d.Reasons {
 		isExpired := reason.Signal == ruleset.Unexpired
 		followsFromPicture := isPoor && (reason.Class == ruleset.Retake || reason.Signal == ruleset.Match || reason.Signal == "")
-		if !isExpired && !followsFromPicture && !isOnlyWaiting(c.Reasons[i]) {
+		isSecondReference := reason.Signal == ruleset.Unique // under another identity, it would have a finding
+		if !isExpired && !followsFromPicture && !isSecondReference && !isOnlyWaiting(c.Reasons[i]) {
 			return false, nil
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
@@ -30,10 +31,14 @@ func TestHarmlessContacts(t *testing.T) {
 		"one under another reference": func(b *banktest.Bank) {
 			b.Verify("K-2", emeka.Passport().With("document.expired"), emeka.Selfie())
 		},
-		"a blurred passport":    func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport().With("document.blurred"), emeka.Selfie()) },
-		"a dim selfie":          func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport(), emeka.Selfie().With("liveness.doubtful")) },
-		"an empty session":      func(b *banktest.Bank) { b.Abandon(b.Create(state.KindIdentity, "K-1")) },
-		"an anonymous check":    func(b *banktest.Bank) { checkDocument(b, "", emeka) },
+		"a blurred passport": func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport().With("document.blurred"), emeka.Selfie()) },
+		"a dim selfie":       func(b *banktest.Bank) { b.Verify("K-1", emeka.Passport(), emeka.Selfie().With("liveness.doubtful")) },
+		"an empty session":   func(b *banktest.Bank) { b.Abandon(b.Create(state.KindIdentity, "K-1")) },
+		"an anonymous check": func(b *banktest.Bank) { checkDocument(b, "", emeka) },
+		"a mistyped reference": func(b *banktest.Bank) {
+			b.Onboard("K-1", emeka)
+			b.Onboard("K-11", emeka)
+		},
 		"a check by reference":  func(b *banktest.Bank) { checkDocument(b, "K-1", emeka) },
 		"a stranger's approval": func(b *banktest.Bank) { b.Onboard("K-2", ingrid) },
 	} {
@@ -142,4 +147,16 @@ func TestTwinDoesNotRenameHerSisterWithOneVote(t *testing.T) {
 	s := b.Onboard("K-1", twin)
 	assert.Contains(t, s.Reasons, standing.ReasonImportedDocument)
 	approveByTwo(t, b, s, "same_person")
+}
+
+func TestLateDuplicateVoidsAnEarlierVote(t *testing.T) {
+	b := banktest.New(t)
+	appealed := b.OpenCase("K-1", emeka)
+	b.Reject(b.Officer, appealed, state.ReasonForged)
+	other := b.Onboard("K-2", ingrid.WithFaceOf(emeka))
+	b.Approve(banktest.Staff("third_officer", access.Compliance), other, "same_person")
+
+	b.Reopen(appealed)
+	approveByTwo(t, b, appealed, "same_person")
+	approveByTwo(t, b, other, "same_person")
 }

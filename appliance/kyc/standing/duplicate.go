@@ -65,6 +65,7 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 		}
 		if d != person.SameIdentity {
 			o := Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"}
+			o.keys = []string{"duplicate/" + other.Subject} // so that it voids a vote which was cast before
 			if i := slices.IndexFunc(r.Objections, func(was Objection) bool { return was.isOnlyContact() && was.Session == other.Id }); i >= 0 {
 				o.contacts = r.Objections[i].contacts
 				r.Objections = slices.Delete(r.Objections, i, i+1)

@@ -158,9 +158,10 @@ func TestExamples(t *testing.T) {
 	send(admin, "changeWebhook", here).Want(t, 200)
 	send(admin, "resendWebhook", map[string]string{"webhook": here["webhook"]}).Want(t, 200)
 	staff := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"staff","roles":["operator","compliance"]}`)).Want(t, 201).Text(t, "key"))
-	for _, name := range []string{"one", "another"} { // the same face
-		p := appliancetest.Evidence(t)
-		branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, name, p.Document, p.Selfie)).Want(t, 200)
+	p := appliancetest.Evidence(t)
+	for i, passport := range [][]byte{p.Document, appliancetest.PassportOf(t, "obama", 8)} { // the same face
+		form := appliancetest.VerificationFormOf(t, []string{"one", "another"}[i], passport, p.Selfie)
+		branch.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
 	}
 	watch := staff.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201)
 	listed := map[string]string{"list": "watch", "version": watch.Text(t, "waiting.id")}

@@ -123,7 +123,7 @@ func TestSearchFaces(t *testing.T) {
 	f = search(t, staff, nil, "session", id)
 	assert.Equal(t, 1, f.Subjects.Compared, "its own face: Subjects.Compared")
 	assert.Empty(t, f.Subjects.Candidates, "its own face: Subjects.Candidates")
-	other := verifySelfie(t, op, "customer 2", p.Selfie).Text(t, "id")
+	other := verifySelfie(t, op, "customer 2", append(bytes.Clone(p.Selfie), 0)).Text(t, "id") // the same file would be a replay
 	f = search(t, staff, nil, "session", id, "list", "applicants")
 	require.Len(t, f.Applicants.Candidates, 1, "another name: Applicants.Candidates")
 	assert.Equal(t, other, f.Applicants.Candidates[0].Session, "another name: Applicants.Candidates[0].Session")
