@@ -89,7 +89,10 @@ func (p *Standing) rateReached(v *state.View) error {
 		if err != nil && !errors.Is(err, state.ErrNotFound) {
 			return err
 		}
-		if slices.Contains(c.GetReasons(), state.ReasonSharedFinding) {
+		// A reopened case also has the reasons of the application.
+		isOfFinding := func(step *command.Step) bool { return step.Reason == state.StepReasonFinding }
+		isReached := !slices.Contains(x.Reasons, state.ReasonSharedFinding) || slices.ContainsFunc(state.StepsSinceApproval(x, c), isOfFinding)
+		if isReached && slices.Contains(c.GetReasons(), state.ReasonSharedFinding) {
 			p.MinRisk = ruleset.HighRisk
 		}
 	}
