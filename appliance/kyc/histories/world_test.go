@@ -78,7 +78,7 @@ func newInMemory(t testing.TB) inMemory {
 	if err != nil {
 		dir = t.TempDir()
 	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // a leftover folder harms no other test
 	return inMemory{t, dir}
 }
 

@@ -165,7 +165,8 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		isDuplicate := o.isOnlyContact() && slices.Contains(x.Reasons, reasonDuplicate) && slices.ContainsFunc(o.contacts, contact.isDuplicate)
 		isShown := o.Reason == screening.HitReason || isOwnDoubt || isDuplicate
 		covers := func(was Objection) bool {
-			return (was.Reason == o.Reason || o.isOnlyContact()) && was.Session == o.Session && (was.takesTwo() || !o.takesTwo())
+			saysTheSame := was.Session == o.Session && (was.Reason == o.Reason || o.isOnlyContact())
+			return saysTheSame && (was.takesTwo() || !o.takesTwo())
 		}
 		if !isShown && !slices.ContainsFunc(v.Objections, covers) {
 			v.Objections = append(v.Objections, o)
