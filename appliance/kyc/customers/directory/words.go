@@ -17,7 +17,7 @@ const (
 	idMark    = "#"
 )
 
-// strangerMark begins the words of somebody else who has come under a customer's reference. They find that person's case, but not
+// strangerMark begins the words of a stranger who has come under a customer's reference. They find that person's case, but not
 // the customer.
 const strangerMark = "!"
 
