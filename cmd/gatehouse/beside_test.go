@@ -131,7 +131,7 @@ func (v *voter) proposeSinceVersion6(active uint32) {
 	}
 }
 
-// useReleasedProgram takes a person from verification to erasure with an earlier release's command line.
+// useReleasedProgram takes a person from verification to a proposed erasure with an earlier release's command line.
 func (c *testCluster) useReleasedProgram(program string, s *testNode) {
 	c.Helper()
 	profile, err := json.Marshal(map[string]string{"server": s.Address, "ca": string(readFile(c.T, s.CA)), "key": s.key(c.T, "office")})
@@ -152,7 +152,10 @@ func (c *testCluster) useReleasedProgram(program string, s *testNode) {
 	do("session", "evidence", made.ID, "selfie", "--purpose", "review", "--out", filepath.Join(c.TempDir(), "selfie.jpg"))
 	do("gallery", "search", obama2, "--purpose", "review")
 	do("subject", "get", made.Subject, "--purpose", "review")
-	do("subject", "erase", made.Subject, "--reason", "subject_request", "--yes")
+
+	erasure := run(c.T, exec.Command(program, append([]string{"subject", "erase", made.Subject, "--reason", "subject_request", "--yes"}, common...)...))
+	assert.Equal(c, 3, erasure.code, "the exit code of an erasure that now takes two people")
+	assert.Contains(c, erasure.stderr, "gatehouse approvals approve prp_", "what the released program says of it")
 }
 
 // runAdminCommands performs and undoes administrative actions on a node.
