@@ -136,11 +136,12 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	r.Comma = ';'
 	rows, err := r.ReadAll()
 	require.NoError(t, err, "the sessions in review are %q", rows)
-	require.Greater(t, len(rows), 1, "the sessions in review are %q: rows", rows)
-	assert.Equal(t, session, rows[1][0], "the sessions in review are %q: rows[1][0]", rows)
-	assert.Equal(t, "'=K-1 <b>", rows[1][2], "the sessions in review are %q: rows[1][2]", rows)
-	assert.Equal(t, "2025-03-02T00:00:00Z", rows[1][10], "the sessions in review are %q: rows[1][10]", rows)
-	assert.Equal(t, "paper", rows[1][11], "the sessions in review are %q: rows[1][11]", rows)
+	// Other tests have sessions in review in this tenant, too.
+	own := slices.IndexFunc(rows, func(row []string) bool { return row[0] == session })
+	require.Positive(t, own, "the row of %s among %q", session, rows)
+	assert.Equal(t, "'=K-1 <b>", rows[own][2], "the reference in %q", rows[own])
+	assert.Equal(t, "2025-03-02T00:00:00Z", rows[own][10], "the time of the consent in %q", rows[own])
+	assert.Equal(t, "paper", rows[own][11], "the channel of the consent in %q", rows[own])
 	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased,identity\r\n")
 	p.get(t, "/console/audit/trust").want(t, 200).has(t, string(home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body))
 	p.get(t, "/console/audit/checkpoint").want(t, 200).has(t, "\n— ")
