@@ -108,24 +108,6 @@ func isOnlyAboutHits(r db.Scanner, c *command.Case) (bool, error) {
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
 }
 
-// isApprovalUnderReview reports whether a session was approved, and has an undecided case now.
-func isApprovalUnderReview(r db.Scanner, s *command.Session) (bool, error) {
-	c, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(s.Tenant, s.Id))
-	if c == nil || c.State == CaseDecided {
-		return false, err
-	}
-	last := ""
-	for _, step := range c.Steps {
-		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || step.Reason == StepReasonFinding || step.Reason == RollbackReason ||
-			last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
-			return true, nil
-		}
-		last = step.Outcome
-	}
-	hits, err := LoadRaisedHits(r, s.Tenant, s.Id)
-	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
-}
-
 // IsOnlyHeldByScreening reports whether a session would be approved if screening had found nothing.
 func (v *View) IsOnlyHeldByScreening(s *command.Session) (bool, error) {
 	c, err := db.LoadOptional[command.Case](v, table.Cases, table.Key(s.Tenant, s.Id))

@@ -197,12 +197,6 @@ func (a *applier) addMatchToCase(c *command.Case, category string) error {
 	return err
 }
 
-// standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
-// its own to decide, clearing a rejected customer's alert must not approve them, and one decision is about one person.
-func (a *applier) standsAlone(s *command.Session) bool {
-	return IsReauthentication(s) || s.Past.GetRejected() || a.isContested(s)
-}
-
 // ReasonContested is the reason of an application that shows another person than one that waits under the same reference.
 const ReasonContested = "subject.contested"
 

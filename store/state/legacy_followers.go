@@ -263,3 +263,19 @@ func (a *applier) releaseFollowers(c *command.Case) error {
 	}
 	return a.follow(waiting[0], waiting[1:])
 }
+
+// withoutRivals leaves out the followers on the other side of a disputed case. Rejecting what was revoked says nothing against the
+// approvals that it has contradicted, nor the other way round.
+func (a *applier) withoutRivals(c *command.Case, followers []*command.Case) ([]*command.Case, error) {
+	record, err := LoadRecord(a, c.Tenant, c.Subject)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(followers, func(f *command.Case) bool { return record.IsRevoked(f.Session) != record.IsRevoked(c.Session) }), nil
+}
+
+// standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
+// its own to decide, clearing a rejected customer's alert must not approve them, and one decision is about one person.
+func (a *applier) standsAlone(s *command.Session) bool {
+	return IsReauthentication(s) || s.Past.GetRejected() || a.isContested(s)
+}

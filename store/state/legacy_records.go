@@ -248,3 +248,21 @@ func (r *Record) replaceFacesBefore(session string) {
 		}
 	}
 }
+
+// isApprovalUnderReview reports whether a session was approved, and has an undecided case now.
+func isApprovalUnderReview(r db.Scanner, s *command.Session) (bool, error) {
+	c, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(s.Tenant, s.Id))
+	if c == nil || c.State == CaseDecided {
+		return false, err
+	}
+	last := ""
+	for _, step := range c.Steps {
+		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || step.Reason == StepReasonFinding || step.Reason == RollbackReason ||
+			last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
+			return true, nil
+		}
+		last = step.Outcome
+	}
+	hits, err := LoadRaisedHits(r, s.Tenant, s.Id)
+	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
+}

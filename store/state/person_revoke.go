@@ -117,16 +117,6 @@ func (a *applier) Question(ids []string) error {
 	return cmp.Or(a.holdApproved(approved, leader, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
 }
 
-// withoutRivals leaves out the followers on the other side of a disputed case. Rejecting what was revoked says nothing against the
-// approvals that it has contradicted, nor the other way round.
-func (a *applier) withoutRivals(c *command.Case, followers []*command.Case) ([]*command.Case, error) {
-	record, err := LoadRecord(a, c.Tenant, c.Subject)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(followers, func(f *command.Case) bool { return record.IsRevoked(f.Session) != record.IsRevoked(c.Session) }), nil
-}
-
 // dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.
 func (a *applier) dispute(s *command.Session) error {
 	var resting []string

@@ -8,6 +8,7 @@ const (
 	Rules Approvers = iota
 	OnePerson
 	TwoPeople
+	Nobody
 )
 
 // Kind is a way in which a proposal differs from a record.

@@ -47,6 +47,7 @@ type Assessment struct {
 	own           []*Standing // of the session's subject, and of the one that it would be linked to
 	others        []*Standing // of those who have a similar face, or have presented the document
 	matching      []measurement.Candidate
+	held          *state.Clearance
 	isTest        bool
 	proposed      *proposed // nil if the approval would leave the record as it is
 	otherPortrait bool      // a comparison with a portrait on either side has found a clear mismatch
@@ -172,7 +173,7 @@ func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
 	if err != nil {
 		return err
 	}
-	r.Delisted = delisted
+	r.held, r.Delisted = c, delisted
 	if state.IsReauthentication(x) { // the customer's status says what their alerts mean
 		return nil
 	}

@@ -40,7 +40,7 @@ func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradi
 }
 
 func (c Contradiction) rank() int {
-	ranks := []bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.takesTwo(), true}
+	ranks := []bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.need().TakesTwo(), true}
 	return slices.Index(ranks, true)
 }
 

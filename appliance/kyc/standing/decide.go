@@ -93,7 +93,7 @@ func (s *Service) hold(tenant string, o Objection, d *records.Decision, cmd *com
 	if err != nil {
 		return err
 	}
-	if !o.takesCompliance() && !state.IsHitReason(o.Reason) && cmd.Triage.GetDesk() != state.QueueCompliance {
+	if !o.need().OfCompliance && !state.IsHitReason(o.Reason) && cmd.Triage.GetDesk() != state.QueueCompliance {
 		t.Desk = state.QueueReview
 	}
 	if was := cmd.Triage; was != nil {

@@ -133,7 +133,7 @@ func (s *Service) releaseSession(ctx context.Context, x *command.Session) error 
 
 	holds := func(o Objection) bool {
 		if o.Finding == nil {
-			return o.takesTwo()
+			return o.need().TakesTwo()
 		}
 		return o.Finding.Confirmed && !o.Victim
 	}

@@ -162,7 +162,7 @@ func TestApplicationInReviewKeepsItsReferenceFromAnotherFace(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, verdict.Objections, 1, "objections in the first case")
 	assert.Equal(t, forged.Id, verdict.Objections[0].Session, "the session to compare with")
-	assert.True(t, verdict.Second, "whether two people must choose")
+	assert.True(t, verdict.TakesTwo(), "whether two people must choose")
 
 	b.Reject(b.Officer, forged, "not_established")
 	b.Approve(b.Officer, own, "same_person")

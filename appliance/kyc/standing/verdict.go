@@ -19,8 +19,8 @@ import (
 // Verdict says what the approval of a case takes.
 type Verdict struct {
 	// Objections leaves out what the case shows anyway: the person's own alerts, and the open findings of its own sessions.
-	Objections         []Objection
-	Second, Compliance bool
+	Objections []Objection
+	Need
 	// Joinable holds the subjects that are on file with the applicant's face now. It is empty if the applicant has links already.
 	Joinable []string
 	// EarlierHolders holds the sessions whose face or document the approval would displace. If there are any, ask the voter what
@@ -29,9 +29,10 @@ type Verdict struct {
 	// Followers holds the customer's other approvals, which are in review for as long as the case is open.
 	Followers []string
 
-	proposed            *proposed // nil if the approval would leave the record as it is
-	unblock             []string  // the blocklist entries that an appeal would end
-	changeKeys          []string  // see bindByKeys
+	assessment          *Assessment // nil if the session is not in review
+	proposed            *proposed   // nil if the approval would leave the record as it is
+	unblock             []string    // the blocklist entries that an appeal would end
+	changeKeys          []string    // see bindByKeys
 	bases               []*command.Basis
 	weighed, lookAlikes []string
 	isSwapped           bool
@@ -146,6 +147,7 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 			Text:   "this session was rejected; reject it again unless that rejection was wrong",
 		})
 	}
+	v.assessment, v.Need = r, needOf(r.Objections, r.held, "")
 	for _, o := range r.Objections {
 		if f := o.Finding; f != nil && x.Past.GetRejected() && slices.Contains(sessions, f.madeFrom) {
 			o.Reason = state.ReasonAppealed
@@ -153,20 +155,16 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 			o.Text = "this very face was put on the blocklist, and an approval removes that entry"
 			v.unblock = append(v.unblock, f.Source)
 		}
-		v.Second = v.Second || o.takesTwo()
-		if o.Reason != screening.HitReason { // the state refuses an approval until compliance has judged the alert
-			v.Compliance = v.Compliance || o.takesCompliance()
-		}
 		if o.Reason != screening.HitReason || (o.Finding != nil && r.isDelisted(o.Finding.List, o.Finding.Entry)) {
 			v.weighed = append(v.weighed, o.keys...)
 		}
 		v.addContacts(o.contacts)
-		isOwnDoubt := o.Finding != nil && !o.takesTwo() && slices.Contains(sessions, o.Finding.Source)
+		isOwnDoubt := o.Finding != nil && !o.need().TakesTwo() && slices.Contains(sessions, o.Finding.Source)
 		isDuplicate := o.isOnlyContact() && slices.Contains(x.Reasons, reasonDuplicate) && slices.ContainsFunc(o.contacts, contact.isDuplicate)
 		isShown := o.Reason == screening.HitReason || isOwnDoubt || isDuplicate
 		covers := func(was Objection) bool {
 			saysTheSame := was.Session == o.Session && (was.Reason == o.Reason || o.isOnlyContact())
-			return saysTheSame && (was.takesTwo() || !o.takesTwo())
+			return saysTheSame && (was.need().TakesTwo() || !o.need().TakesTwo())
 		}
 		if !isShown && !slices.ContainsFunc(v.Objections, covers) {
 			v.Objections = append(v.Objections, o)
@@ -212,14 +210,13 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	case v.isSwapped:
 		return problem.New(problem.CaseClosed, swappedText).
 			WithAdvice("ask for another selfie, after dismissing the finding if the earlier one was a slip; or reject the case and start a new session")
-	case v.Compliance && !c.HasRole(access.Compliance):
+	case v.OfCompliance && !c.HasRole(access.Compliance):
 		return problem.New(problem.Forbidden, "the case shares a finding that only compliance can judge").WithAdvice("escalate the case")
 	case p.Reason == state.ReasonOtherOnFile:
 		v.weighed = append(v.weighed, v.lookAlikes...)
 	}
-	// The voter may have read the case before the other customer was approved. A customer whom the vote joins gives no such objection.
-	if p.Reason != state.ReasonOtherOnFile && slices.ContainsFunc(v.Objections, func(o Objection) bool { return o.Reason == reasonDuplicate }) {
-		v.Second = true
+	if r := v.assessment; r != nil {
+		v.Need = needOf(r.Objections, r.held, p.Reason)
 	}
 	for _, x := range v.verifications { // a template may have expired before an appeal, and no finding would reach that customer's face
 		if err := s.enrolFace(ctx, x); err != nil {
@@ -233,8 +230,8 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	p.Unblock = slices.Compact(slices.Sorted(slices.Values(v.unblock)))
 	p.Bases = v.bases
 	p.Weighed = slices.Compact(v.weighed)
-	p.Second = v.Second
-	p.Compliance = v.Compliance
+	p.Second = v.TakesTwo()
+	p.Compliance = v.OfCompliance
 	return nil
 }
 

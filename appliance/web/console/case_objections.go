@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/screening"
@@ -44,7 +45,7 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 		}
 	}
 	p.AlsoDecides = verdict.Followers
-	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
+	p.NeedsTwo, p.NeedsCompliance = verdict.People == person.TwoPeople, verdict.OfCompliance
 	if asksForEarlierHolder(verdict) {
 		p.EarlierHolders = verdict.EarlierHolders
 		p.HolderAnswers = earlierHolderOptions(v.r.PostForm.Get("earlier_holder"))

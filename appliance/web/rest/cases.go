@@ -67,11 +67,11 @@ func (s *Server) addObjections(r *request, out *api.Case, c *review.Case) error 
 	if err != nil {
 		return err
 	}
-	if verdict.Second {
+	if verdict.TakesTwo() {
 		out.People = 2
 	}
 	all, err := s.Subjects.Objections(verdict.Objections...)
-	out.Objections, out.NeedsCompliance = opt.Slice(all), opt.Of(verdict.Compliance)
+	out.Objections, out.NeedsCompliance = opt.Slice(all), opt.Of(verdict.OfCompliance)
 	out.EarlierHolders = opt.Slice(verdict.EarlierHolders)
 	out.OtherSessions = opt.Slice(verdict.Followers)
 	return err
@@ -82,7 +82,7 @@ func addEarlierMatches(out *api.Case, earlier []screening.EarlierMatch) {
 	for _, m := range earlier {
 		all = append(all, api.EarlierMatch{Why: m.Why, Subject: m.Subject, List: m.List, Entry: m.Entry, Category: string(m.Category), By: m.By,
 			At: timeFromNs(m.At.UnixNano()), Text: m.String()})
-		out.EarlierMatches, out.People = &all, 2
+		out.EarlierMatches = &all
 	}
 }
 
