@@ -68,6 +68,7 @@ type Case struct {
 	Kind            SessionKind
 	AlertsOf        string // the detached session whose alerts these are
 	Imported        bool
+	AccountReport   bool   // the bank has reported an account for an applicant whom it has never accepted
 	Monitoring      bool   // the customer is from a file, and was not verified
 	Origin          string // set if ongoing monitoring has found an alert
 	Screening       ScreeningHistory

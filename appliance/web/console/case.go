@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -99,6 +100,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
 		Steps: v.activity(c, s)}
 	p.Imported = state.IsImported(s.Session)
+	p.AccountReport = state.IsAccountReport(s.Session)
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
 	}
@@ -119,6 +121,14 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		p.Entered = append(p.Entered, ui.EnteredIdentity{Identity: ui.Identity(e.Identity), Who: v.actorName(e.By), At: e.At})
 	}
 	return p, nil
+}
+
+// stepActor names who has taken a step. One of a restore or a migration has no actor.
+func (v *requestContext) stepActor(step *command.Step) string {
+	if step.By.GetId() == "" {
+		return "Gatehouse"
+	}
+	return v.actorName(step.By.GetId())
 }
 
 func caseBadge(c *review.Case, s *session.Session) ui.Badge {
@@ -163,7 +173,7 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	for i, one := range c.Steps {
 		all = append(all, ui.HistoryEntry{
 			At:        timeFromNs(one.AtNs),
-			Who:       v.actorName(one.By.GetId()),
+			Who:       v.stepActor(one),
 			Text:      wording.CaseStep(one),
 			Note:      c.Notes[i],
 			Diligence: c.Diligence[i],

@@ -30,7 +30,7 @@ func TestSessionKinds(t *testing.T) {
 	if page := p.get(t, newVerification+"?kind=reauthentication").want(t, 200).has(t, `name="selfie"`).page; strings.Contains(page, "document_front") {
 		t.Error("a re-authentication asks for a document")
 	}
-	start("reauthentication", "a", nil, good).want(t, 409).has(t, `value="anna"`, "never verified here")
+	start("reauthentication", "a", nil, good).want(t, 409).has(t, `value="anna"`, "back office")
 	progress, _ := settled(start("document", "b", good, nil))
 	p.get(t, progress).want(t, 200).has(t, "Document check: approved", "Nothing shows who presented it")
 

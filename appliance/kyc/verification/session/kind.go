@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -25,8 +24,8 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 		return err
 	}
 	imported := active.Settings.Reauthentication.ImportedFaces
-	if len(known) == 0 || s.isOnlyMonitored(tenant, known[0].Id, imported) {
-		return problem.New(problem.NoFaceOnFile, "no customer has this reference; they were never verified here, or were erased").WithField("subject_ref")
+	if len(known) == 0 { // a teller reads the same of everybody who is not clear
+		return proposal.Refusal(state.NoFaceOnFile)
 	}
 	if err := s.checkFaceOnFile(tenant, known[0].Id, imported); err != nil {
 		return err
@@ -47,16 +46,6 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 // isAtCounter reports whether the caller claims that the customer is with them. The submission shows whether they may vouch for that.
 func (r Request) isAtCounter() bool {
 	return r.Ticket == nil && (r.Attended || r.Consent.GetChannel() == state.ChannelBranch)
-}
-
-// isOnlyMonitored reports whether a person has nothing but a monitoring record, of which a branch must not learn. With imported,
-// one that has a face counts like a verification.
-func (s *Service) isOnlyMonitored(tenant, subject string, imported bool) bool {
-	all, _ := s.store.SessionsOfPerson(tenant, subject) // checkFaceOnFile meets the same error
-	return len(all) > 0 && !slices.ContainsFunc(all, func(id string) bool {
-		row, err := s.store.Session(tenant, id)
-		return err != nil || !state.IsMonitoring(row) || imported && state.HasImportedFace(row)
-	})
 }
 
 // checkFaceOnFile refuses a customer who has no approved face, or none that a model in use can compare.

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func describeCases(all *api.Cases) string {
@@ -32,12 +33,19 @@ func describeCases(all *api.Cases) string {
 	return w.String()
 }
 
+// accountReport describes the session that only carries the case about such an account.
+const accountReport = "an account was reported for an applicant who was never accepted"
+
 func describeCase(c *api.Case) string {
 	var w cli.Text
 	w.Printf("Case %s: %s\n", cli.OneLine(c.Id), c.State)
 	markTest(&w, c.Test, c.Trial)
 	describe := describeReview
-	if cli.ValueOr(c.Monitored, false) {
+	switch {
+	case slices.Contains(c.Reasons, state.ReasonAccount):
+		describe = describeMonitoringReview
+		w.Field(notVerified, accountReport+"; approving it accepts nobody")
+	case cli.ValueOr(c.Monitored, false):
 		describe = describeMonitoringReview
 		w.Field(notVerified, "a monitoring record from a file or a detached session; approving clears its alerts and confirms no identity")
 	}
@@ -137,7 +145,7 @@ func describeVoters(c *api.Case) string {
 }
 
 func describeStep(w *cli.Text, name string, s *api.CaseStep) {
-	text := cli.FormatTime(s.At) + " by " + s.By
+	text := cli.FormatTime(s.At) + " by " + cmp.Or(s.By, "Gatehouse") // a restore or a migration has no actor
 	if s.Outcome != nil {
 		text += ": " + string(*s.Outcome) + " (" + cli.ValueOr(s.Reason, "") + ")"
 	}

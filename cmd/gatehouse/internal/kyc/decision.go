@@ -22,7 +22,7 @@ func describeSession(s *api.Session) string {
 	describe := describeReview
 	if s.Kind == "monitoring" {
 		describe = describeMonitoringReview
-		w.FieldIf(s.AlertsOf == nil, notVerified, "a monitoring record from a file")
+		w.FieldIf(s.AlertsOf == nil, notVerified, "a record from a file, or the report of an account")
 		w.Optional("alerts of", s.AlertsOf)
 	}
 	w.FieldIf(s.Kind == string(api.SessionKindDocument), notVerified, "only the document is checked")
