@@ -309,7 +309,14 @@ func (n *Node) openAPI() error {
 		HasSpace: n.hasSpace,
 		Version:  n.Version,
 	})
-	finaliser := &finalise.Service{Backend: n.backend, Members: n.members, GoLive: n.goLive, AuditLog: n.auditLog, Policies: n.policies}
+	finaliser := &finalise.Service{
+		Backend:  n.backend,
+		Members:  n.members,
+		GoLive:   n.goLive,
+		AuditLog: n.auditLog,
+		Policies: n.policies,
+		Standing: n.kyc.Standing,
+	}
 	n.admin = admin.New(admin.Config{
 		Backend:       n.backend,
 		HSM:           n.hsm,

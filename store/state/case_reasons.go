@@ -136,6 +136,14 @@ func (a *applier) endAlertReasons(session string) error {
 	if s == nil {
 		return err
 	}
+	a.followUpOnEndedAlert(s.Subject)
+	row, err := loadCaseRow(a, s.Tenant, s.Id)
+	if err == nil {
+		err = a.resumeRejection(row)
+	}
+	if err != nil {
+		return err
+	}
 	rows, err := loadCaseRows(a, s.Tenant, s.Subject, caseRow.isInCustomerCase)
 	if len(rows) == 0 {
 		return err
@@ -151,14 +159,19 @@ func (a *applier) endAlertReasons(session string) error {
 	})
 }
 
-// endSharedFinding takes from a row the reason that a finding has given it. A leader keeps it while one of its followers does.
+// IsReachedReason reports whether a follow-up gives a reason to the customers whom a finding reaches, and so may take it back.
+func IsReachedReason(code string) bool { return code == ReasonSharedFinding || code == ReasonSameFace }
+
+// endSharedFinding takes from a row the reasons that findings have given it. A leader keeps one while any of its followers does.
 func (a *applier) endSharedFinding(row caseRow) error {
 	followers, err := loadFollowers(a, row.Case)
-	if err != nil || slices.ContainsFunc(followers, func(f *command.Case) bool { return slices.Contains(f.Reasons, ReasonSharedFinding) }) {
+	if err != nil {
 		return err
 	}
 	t := touchedCase{tenant: row.Tenant, subject: row.Subject, why: StepReasonDismissed}
-	return a.dropReasons(t, []caseRow{row}, func(code string) bool { return code == ReasonSharedFinding })
+	return a.dropReasons(t, []caseRow{row}, func(code string) bool {
+		return IsReachedReason(code) && !slices.ContainsFunc(followers, func(f *command.Case) bool { return slices.Contains(f.Reasons, code) })
+	})
 }
 
 // endDoubt takes back the reopening or escalation of an approval, after staff have dismissed that doubt. It does not once they have

@@ -190,12 +190,21 @@ func (a *applier) release(p *command.FollowUp) error {
 		return err
 	}
 
-	err = a.dropPassedOnDoubt(s)
-	if err != nil || c.State == CaseDecided || !slices.Contains(c.Reasons, ReasonSharedFinding) {
+	isInCustomerCase := hasCustomerCases(a) && caseRow{s, c}.isInCustomerCase()
+	if isInCustomerCase && c.SameFaceAs != "" && slices.Contains(c.Reasons, ReasonSameFace) {
+		if match, err := a.loadLiveSession(c.SameFaceAs); match == nil { // erasing another person closes no case
+			return err
+		}
+	}
+
+	if err := a.dropPassedOnDoubt(s); err != nil {
 		return err
 	}
-	if hasCustomerCases(a) && ApprovalStands(s) {
+	if isInCustomerCase {
 		return a.endSharedFinding(caseRow{s, c})
+	}
+	if c.State == CaseDecided || !slices.Contains(c.Reasons, ReasonSharedFinding) {
+		return nil
 	}
 	if len(c.Reasons) > 1 {
 		c.Reasons = slices.DeleteFunc(c.Reasons, func(code string) bool { return code == ReasonSharedFinding })

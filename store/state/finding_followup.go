@@ -41,6 +41,13 @@ func (a *applier) RequestQuietFollowUp(tenant, subject string) {
 	}
 }
 
+// followUpOnEndedAlert asks for the follow-up that closes the cases of the customers whom an alert or a true match has reached.
+func (a *applier) followUpOnEndedAlert(subject string) {
+	if hasCustomerCases(a) {
+		a.requestFollowUp(a.Tenant, subject)
+	}
+}
+
 // followUpOnImport lets the findings under a reference reach the customer whom a file has just put there.
 func (a *applier) followUpOnImport(s *command.Session) {
 	if _, hasOthers := a.keySuffixes(table.SessionsBySubject, append(table.Key(s.Tenant, s.Subject), 0), "", 1); !hasOthers {
@@ -86,6 +93,9 @@ func (a *applier) followUp(p *command.FollowUp) error {
 	}
 	if len(p.Sessions) == 0 {
 		return nil
+	}
+	if p.Reason == ReasonLocked && hasCustomerCases(a) {
+		return a.explainLock(p.Sessions[0])
 	}
 	t := p.Triage
 	if len(p.Sessions) > MaxHeld || !isSharedReason(p.Reason) || t.GetPriority() == 0 || t.Priority > lowestPriority || t.WithinNs <= 0 {

@@ -1,7 +1,14 @@
 package state
 
 import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"slices"
+	"time"
+
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
@@ -15,8 +22,8 @@ func tenantToMigrate(r db.Scanner) (tenant string) {
 		return ""
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
-		if id := string(k); !isBackfillDone(r, table.StatusesKey(id)) && storesStatuses(r, id) {
-			tenant = id
+		if one := string(k); !isBackfillDone(r, table.StatusesKey(one)) && storesStatuses(r, one) {
+			tenant = one
 		}
 		return tenant == ""
 	})
@@ -35,14 +42,14 @@ func (a *applier) migrateStatuses() error {
 	mark := table.StatusesKey(tenant)
 	ids, more := a.keySuffixes(table.Subjects, table.TenantPrefix(tenant), string(a.Get(table.Meta, mark)), maxPerTick)
 	settled := map[subjectKey]string{}
-	for _, id := range ids {
+	for _, subject := range ids {
 		settle := func() error {
-			if err := a.migrateCase(tenant, id); err != nil {
+			if err := cmp.Or(a.migrateCase(tenant, subject), a.catchUpOnCases(tenant, subject)); err != nil {
 				return err
 			}
-			return a.settleStatus(subjectKey{tenant, id}, settled)
+			return a.settleStatus(subjectKey{tenant, subject}, settled)
 		}
-		if _, err := a.runIsolated(task{table.Subjects, table.Key(tenant, id)}, settle); err != nil {
+		if _, err := a.runIsolated(task{table.Subjects, table.Key(tenant, subject)}, settle); err != nil {
 			return err
 		}
 	}
@@ -53,6 +60,48 @@ func (a *applier) migrateStatuses() error {
 		a.Put(table.Meta, mark, nil)
 	}
 	return nil
+}
+
+// catchUpOnCases opens the cases that version 9 would have opened for a subject, or asks a follow-up for those that take keys.
+func (a *applier) catchUpOnCases(tenant, subject string) error {
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, subject))
+	if err != nil || u.ErasedNs != 0 {
+		return err
+	}
+	switch isConfirmed, err := HasConfirmedFinding(a, u); {
+	case err != nil:
+		return err
+	case isConfirmed: // a blocklist entry also learns whom it has reached
+		a.requestFollowUp(tenant, subject)
+	case u.Reauthentications > 0:
+		a.RequestQuietFollowUp(tenant, subject)
+	}
+	if u.Person != "" || u.Relationship != RelationshipActive {
+		return nil
+	}
+
+	seed := sha256.Sum256([]byte(a.Id + subject))
+	report := &command.SetRelationship{Subject: subject, Report: id.New(id.Session, time.Unix(0, a.ProposedAtNs), bytes.NewReader(seed[:]))}
+	_, err = a.logInTenant(tenant, func() (string, error) { return "", a.reportAccount(u, report, true) })
+	return err
+}
+
+// HasConfirmedFinding reports whether a subject is a blocklist entry, or has confirmed fraud or a true match that is not accepted.
+func HasConfirmedFinding(r db.Scanner, u *command.Subject) (has bool, err error) {
+	if u.Blocked != "" {
+		return true, nil
+	}
+	r.Scan(table.Findings, append(table.Key(u.Tenant, u.Id), 0), nil, func(k, _ []byte) bool {
+		var f *command.Finding
+		f, err = db.Load[command.Finding](r, table.Findings, k)
+		has = f.GetState() == FindingConfirmed
+		return !has && err == nil
+	})
+	if has || err != nil {
+		return has, err
+	}
+	judged, err := loadJudgements(r, u.Tenant, []string{u.Id})
+	return slices.ContainsFunc(judged, func(j Judged) bool { return j.Same && j.AcceptedIn == "" }), err
 }
 
 // IsHeldWithoutCase reports whether u is the first subject of a customer whose rows disagree: their approval stands beside their own

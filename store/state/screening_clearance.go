@@ -184,6 +184,7 @@ func (a *applier) settleAcceptance(c *command.Case, accepting acceptance, vote *
 		}
 	}
 	for _, j := range accepting.matches {
+		a.followUpOnEndedAlert(c.Subject)
 		rule.AddFact(e, "accepted_matches", strconv.Itoa(len(accepting.matches)))
 		j.AcceptedIn = c.Session
 		if err := a.Store(table.Judgements, j.key(a.Tenant), j.Judgement); err != nil {

@@ -134,6 +134,9 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 			return err
 		}
 	}
+	if !p.Same {
+		a.followUpOnEndedAlert(c.Subject)
+	}
 	if proposed { // the second person must be able to claim the case
 		a.releaseClaim(c)
 	}

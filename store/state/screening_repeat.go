@@ -107,6 +107,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if !rejected && !IsRescreened(s) {
 		return false, err
 	}
+	rejected = rejected || (s.State == Rejected && hasCustomerCases(a)) // a monitoring record is rescreened anyway
 	known, err := db.Load[command.Raised](a, table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if err == nil && string(known.Sum) == string(h.Sum) {
 		if again, err := a.isRaisedAgain(s, h); err != nil || !again {

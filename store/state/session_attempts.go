@@ -70,7 +70,7 @@ func (a *applier) settleAttempts(s *command.Session) error {
 
 	switch {
 	case isLast:
-		return a.openLockedCase(s)
+		return a.openLockedCase(s.Tenant, s.FaceSession)
 	case isApproved:
 		if isLocked, err := a.hasLockedCase(s); isLocked || err != nil {
 			return err
@@ -91,12 +91,25 @@ func (a *applier) hasLockedCase(s *command.Session) (bool, error) {
 	return slices.ContainsFunc(all, func(c *command.Case) bool { return c.State != CaseDecided && slices.Contains(c.Reasons, ReasonLocked) }), err
 }
 
-// openLockedCase gives a customer a case, or their case a reason, because their last attempt has failed.
-func (a *applier) openLockedCase(attempt *command.Session) error {
-	if isTest, err := a.IsTestLog(attempt.Tenant); isTest || err != nil { // tests fail under one reference all day
+// explainLock opens that case for a customer who has used up their attempts before version 9. Only a node knows the tenant's limit.
+func (a *applier) explainLock(approval string) error {
+	s, err := a.loadLiveSession(approval)
+	if s == nil {
 		return err
 	}
-	row, err := loadCaseRow(a, attempt.Tenant, attempt.FaceSession)
+	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
+	if err != nil || u.Reauthentications == 0 { // staff have unlocked them meanwhile
+		return err
+	}
+	return a.openLockedCase(s.Tenant, s.Id)
+}
+
+// openLockedCase gives the customer of an approval a case, or their case a reason, because their last attempt has failed.
+func (a *applier) openLockedCase(tenant, approval string) error {
+	if isTest, err := a.IsTestLog(tenant); isTest || err != nil { // tests fail under one reference all day
+		return err
+	}
+	row, err := loadCaseRow(a, tenant, approval)
 	if err == nil && row.GetState() == CaseJoined {
 		row, err = loadCaseRow(a, row.Tenant, row.Follows)
 	}

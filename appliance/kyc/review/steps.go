@@ -108,7 +108,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(s.checkMonitoringReason(row, d.Reason), checkLockedOutcome(row, d.Outcome)); err != nil {
+	if err := cmp.Or(s.checkMonitoringReason(row, d.Reason), checkLockedOutcome(row, d.Outcome), s.checkListAnswer(row, d.Reason)); err != nil {
 		return nil, err
 	}
 	for {
@@ -180,6 +180,19 @@ func checkLockedOutcome(c *command.Case, outcome string) error {
 	}
 	return problem.New(problem.BadValue, "this case is only about failed re-authentications, and a rejection would revoke the customer's approval").
 		WithField("outcome").WithAdvice("approve it to unlock the customer, or escalate it; to revoke the approval, reopen it first")
+}
+
+// checkListAnswer refuses an answer about a list that would lift a rejection against which nobody has appealed.
+func (s *Service) checkListAnswer(c *command.Case, reason string) error {
+	if c.State != state.CaseOpen || (reason != "not_listed" && reason != state.ReasonMatchAccepted) {
+		return nil
+	}
+	row, err := s.store.Session(c.Tenant, c.Session)
+	if err != nil || !state.IsRescreenedRejection(row, c) {
+		return err
+	}
+	return problem.New(problem.BadValue, "this session was rejected before the list named it, and an answer about the list does not lift that").
+		WithField("reason").WithAdvice("reject it again; if the rejection was wrong, reopen it afterwards to hear an appeal")
 }
 
 // weigh asks the standing about an approval. A caller who has not claimed the case is told that first.

@@ -33,6 +33,9 @@ type Applicant struct {
 	Identities [][]person.Identity
 	// SetAside holds the documents that the customer has replaced.
 	SetAside []records.SetAside
+	// Unfinished holds what the rules have just read in the undecided sessions under the same reference, by session. It is not stored,
+	// because it may be another customer's.
+	Unfinished map[string][]*document.Document
 	// SelfieDigest returns the SHA-256 of the selfie's file. It may be nil.
 	SelfieDigest func() []byte
 	// HasSignedFace means that the selfie matches the portrait in a wallet's credential.
@@ -242,4 +245,13 @@ func (s *Service) matching(found *measurement.SearchResult) ([]measurement.Candi
 		return c.Model == set.Active.Model() && c.Similarity < set.Active.Calibration().Match.Match
 	})
 	return append(all, found.Blocklist.Candidates...), nil
+}
+
+// hasNumberOnRecord reports whether the document of a decided session has a number that the bank's file gives for a customer.
+func (s *Service) hasNumberOnRecord(ctx context.Context, x *command.Session, record *state.Record) (bool, error) {
+	a, err := s.applicantOf(ctx, x)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(record.Entries, func(e *command.PersonEntry) bool { return e.FromFile && shareAny(e.Numbers, a.numbers) }), nil
 }

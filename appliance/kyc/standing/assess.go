@@ -305,11 +305,20 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 			return err == nil && !k.Comparison.Match, err
 		}
 	}
-	// A face that came later, under the reference of a row that has none, is not known to be the customer's.
-	isOnlyARow := state.IsMonitoring(a.Session) && a.Face == nil && !hasDocument
-	cameLater := f.Kind == Fraud && len(f.faces) > 0 && !f.IsImported() && a.Session.Id < f.row.Origin
-	isStrangers := f.OfStranger || (isOnlyARow && cameLater)
-	return (isOwn && isStrangers) || (hasDocument && f.session.Marks.GetOtherHolder()), nil
+	if (isOwn && f.OfStranger) || (hasDocument && f.session.Marks.GetOtherHolder()) {
+		return true, nil
+	}
+
+	// Whoever came later, under the reference of a row without a face, is not known to be the customer.
+	isOnlyARow := isOwn && state.IsMonitoring(a.Session) && a.Face == nil
+	if !isOnlyARow || f.Kind != Fraud || f.IsImported() || a.Session.Id > f.row.Origin {
+		return false, nil
+	}
+	if len(f.faces) > 0 || hasDocument {
+		return len(f.faces) > 0, nil
+	}
+	hasNumber, err := s.hasNumberOnRecord(ctx, f.session, r.own[0].Record)
+	return !hasNumber, err
 }
 
 // joinWays lists what two sessions share, as in "reference, face and document".

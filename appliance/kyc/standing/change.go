@@ -142,13 +142,15 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 	return nil
 }
 
-// recordOf opens the applicant's record.
-func (s *Service) recordOf(r *Assessment) (person.Record, error) {
-	x := r.applicant.Session
-	record, err := s.Store.OpenRecord(x.Tenant, r.own[0].Record.Entries)
-	if err != nil {
-		return nil, err
+// recordOf opens the applicant's record, once for each reading of their standing. The caller must not change it.
+func (s *Service) recordOf(r *Assessment) (_ person.Record, err error) {
+	p, x := r.own[0], r.applicant.Session
+	if p.opened == nil {
+		if p.opened, err = s.Store.OpenRecord(x.Tenant, p.Record.Entries); err != nil {
+			return nil, err
+		}
 	}
+	record := p.opened
 	if x.Outcome == "" { // a trial of another model pack repeats the rules' decision
 		record = record.Without(x.Id)
 	}

@@ -19,8 +19,8 @@ func (s *Service) isOwnHarmlessAttempt(ctx context.Context, r *Assessment, c con
 	if hasFinding || c.Past.GetApproved() || c.Marks.GetReplayed() || state.HasUndecidedAttack(c.Session) {
 		return false, nil
 	}
-	if c.Outcome == "" && !state.IsApplication(c.Session) { // the rules have not decided it, so nothing is known of it
-		return true, nil
+	if c.Outcome == "" && !state.IsApplication(c.Session) {
+		return s.isOwnUnfinishedAttempt(ctx, r, c)
 	}
 
 	if isInnocent, err := s.hasOnlyInnocentReasons(c); !isInnocent {
@@ -32,6 +32,45 @@ func (s *Service) isOwnHarmlessAttempt(ctx context.Context, r *Assessment, c con
 	if c.shares(ByFace) {
 		return true, nil
 	}
+	return s.hasNoOtherFace(ctx, r, c)
+}
+
+// isOwnUnfinishedAttempt reports whether an attempt that the rules have not decided shows nobody else. Only its pictures can tell, for as
+// long as they are kept and may be used.
+func (s *Service) isOwnUnfinishedAttempt(ctx context.Context, r *Assessment, c contact) (bool, error) {
+	a := r.applicant
+	if len(c.Evidence) == 0 || a.Session.State == state.Collecting { // that examination looks only for findings
+		return true, nil
+	}
+	u, err := state.Read(s.Store.State, func(v *state.View) (*command.Subject, error) { return v.Subject(c.Tenant, c.Subject) })
+	if err != nil || state.IsConsentWithdrawn(u, c.Session) {
+		return err == nil, err
+	}
+
+	// A vote has no reading, so the case shows each document that may have given its reason.
+	if slices.Contains(a.Session.Reasons, ReasonContact) && state.HasUndecidedDocument(c.Session) {
+		return false, nil
+	}
+	for _, d := range a.Unfinished[c.Id] {
+		read := CertainIdentity(d)
+		if read == nil || read.Number == a.facts.Document.Number { // no check digit protects the name in a poor picture of the same one
+			continue
+		}
+		if isSame, err := s.isApplicantsIdentity(r, measurement.IdentityOf(d)); !isSame {
+			return false, err
+		}
+	}
+
+	if a.SelfieDigest != nil { // a repeated call must not add to the load of a node that has refused the first
+		if isSame, err := s.Store.HasFile(c.Session, state.SlotSelfie, a.SelfieDigest()); isSame || err != nil {
+			return isSame, err
+		}
+	}
+	return s.hasNoOtherFace(ctx, r, c)
+}
+
+// hasNoOtherFace reports whether a contact's face, if one is kept, may be the applicant's.
+func (s *Service) hasNoOtherFace(ctx context.Context, r *Assessment, c contact) (bool, error) {
 	k, err := s.compareIfReadable(ctx, r.applicant, c.Session, fromTemplate|fromPictures)
 	similarity := similarityOf(k)
 	return similarity != person.Different && similarity != person.Unreadable, err
@@ -91,6 +130,10 @@ func (s *Service) hasSameIdentity(r *Assessment, c contact) (bool, error) {
 	case CertainIdentity(h.Document) != nil:
 		shown = measurement.IdentityOf(h.Document)
 	}
+	return s.isApplicantsIdentity(r, shown)
+}
+
+func (s *Service) isApplicantsIdentity(r *Assessment, shown []person.Identity) (bool, error) {
 	differs := func(own []person.Identity) bool { return person.Differ(own, shown) != person.SameIdentity }
 	if !slices.ContainsFunc(r.applicant.Identities, differs) {
 		return true, nil

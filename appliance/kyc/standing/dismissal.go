@@ -67,7 +67,7 @@ func (s *Service) ProposedDismissal(f *Finding) (*Dismissal, error) {
 }
 
 // releaseSharers closes the cases of a person that no finding calls for any more, and those of the customers whom one of the
-// person's findings had reached until it was dismissed or overturned.
+// person's findings had reached until it was dismissed, overturned or accepted.
 func (s *Service) releaseSharers(ctx context.Context, tenant string, p *Standing) error {
 	var ended []*Finding
 	for _, x := range p.Sessions {
@@ -80,11 +80,33 @@ func (s *Service) releaseSharers(ctx context.Context, tenant string, p *Standing
 		}
 	}
 
+	history, err := state.Read(s.Store.State, func(v *state.View) ([]*command.ScreeningRecord, error) {
+		return v.ScreeningHistory(tenant, p.Subjects[0])
+	})
+	if err != nil {
+		return err
+	}
+	if len(history) > 0 { // an alert that has ended leaves no row that says which sessions it has marked
+		ended = append(ended, s.markingAll(p))
+	}
+
 	release := func(sharer *Standing) error { return s.release(ctx, sharer) }
 	if len(ended) == 0 {
 		return release(p)
 	}
 	return s.eachReached(ctx, tenant, p, ended, release)
+}
+
+// markingAll returns a finding that has a person's documents and their newest faces.
+func (s *Service) markingAll(p *Standing) *Finding {
+	f := &Finding{Confirmed: true}
+	for _, x := range p.Sessions {
+		f.documents = append(f.documents, x.Marks.GetDocuments()...)
+		if len(f.faces) < maxSearchedFaces && s.hasTemplate(x) {
+			f.faces = append(f.faces, x)
+		}
+	}
+	return f
 }
 
 // release proposes the release of each session of a customer that a finding had reached, unless a confirmed one still does.
@@ -113,9 +135,9 @@ func (s *Service) release(ctx context.Context, p *Standing) error {
 	return failed
 }
 
-// wasReached reports whether only follow-ups have given a session's case c, which may be nil, the reason of a shared finding.
+// wasReached reports whether only follow-ups have given a session's case c, which may be nil, the reason of a shared finding or face.
 func wasReached(x *command.Session, c *command.Case) bool {
-	if !slices.Contains(c.GetReasons(), state.ReasonSharedFinding) || c.Disputed {
+	if !slices.ContainsFunc(c.GetReasons(), state.IsReachedReason) || c.Disputed {
 		return false
 	}
 
@@ -130,15 +152,41 @@ func (s *Service) releaseSession(ctx context.Context, x *command.Session) error 
 	if err != nil {
 		return err
 	}
+	c, err := s.caseOf(x)
+	if err != nil {
+		return err
+	}
 
+	isAboutFace := slices.Contains(c.GetReasons(), state.ReasonSameFace) // an open alert is enough for that in an import
 	holds := func(o Objection) bool {
 		if o.Finding == nil {
 			return o.need().TakesTwo()
 		}
-		return o.Finding.Confirmed && !o.Victim
+		return (o.Finding.Confirmed && !o.Victim) || (isAboutFace && o.Reason == state.ReasonSameFace)
 	}
 	if slices.ContainsFunc(r.Objections, holds) {
 		return nil
 	}
 	return s.propose(ctx, x.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Release: x.Id, Basis: r.Basis})
+}
+
+// explainHold says why a customer's case is open, if nothing is left of the finding that has reached them.
+func (s *Service) explainHold(r *Assessment) error {
+	x := r.applicant.Session
+	c, err := s.caseOf(x)
+	if err != nil || !state.ApprovalStands(x) || !wasReached(x, c) {
+		return err
+	}
+
+	isOfFinding := func(step *command.Step) bool {
+		return step.Reason == state.StepReasonFinding || step.Reason == state.RecordTrueMatch
+	}
+	isExplained := slices.ContainsFunc(r.Objections, func(o Objection) bool { return o.Finding == nil || !o.Finding.IsPassedOn() })
+	if !isExplained && slices.ContainsFunc(state.StepsSinceApproval(x, c), isOfFinding) {
+		r.Objections = append(r.Objections, Objection{
+			Reason: state.ReasonSharedFinding,
+			Text:   "this customer has shared a finding that was erased or removed since, and only a decision ends their case",
+		})
+	}
+	return nil
 }

@@ -107,10 +107,31 @@ func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowU
 		return !p.reaches(f) || due.Revision == 0 && !isSanctions // the migration only reports the others
 	})
 	err = s.eachSharer(ctx, tenant, p, reaching, func(shares []Contradiction) error { return s.openCase(ctx, tenant, shares) })
-	if err := cmp.Or(err, s.releaseSharers(ctx, tenant, p), s.KeepImpostors(ctx, tenant, due.Subject)); err != nil {
+	if err := cmp.Or(err, s.releaseSharers(ctx, tenant, p), s.KeepImpostors(ctx, tenant, due.Subject), s.explainLock(ctx, tenant, p)); err != nil {
 		return err
 	}
 	return s.propose(ctx, tenant, command.Type_FOLLOW_UP, &command.FollowUp{Finished: due.Subject, Revision: due.Revision})
+}
+
+// CustomersToHold returns the customers who share one of a person's confirmed findings and are not held, each by the least id of their
+// subjects. The migration of the statuses gives them a case.
+func (s *Service) CustomersToHold(ctx context.Context, tenant, subject string) (all []string, _ error) {
+	p, err := s.Of(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+	confirmed := slices.DeleteFunc(slices.Clone(p.Findings), func(f *Finding) bool { return !f.Confirmed })
+	err = s.eachReached(ctx, tenant, p, confirmed, func(sharer *Standing) error {
+		if sharer.Status == state.StatusHeld {
+			return nil
+		}
+		shares, err := s.sharesOf(ctx, sharer, confirmed)
+		if slices.ContainsFunc(shares, func(c Contradiction) bool { return state.IsCleared(c.Approval) }) {
+			all = append(all, slices.Min(sharer.Subjects))
+		}
+		return err
+	})
+	return all, err
 }
 
 // reaches reports whether a finding calls for cases: it is confirmed, or it is an alert that no case shows.

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -20,6 +21,31 @@ func (s *Service) stopsReauthentication(r *Assessment, o Objection) (bool, error
 	}
 	status, err := state.Read(s.Store.State, func(v *state.View) (string, error) { return v.CustomerStatus(x.Tenant, x.Subject) })
 	return !f.OfStranger && status == state.StatusHeld, err
+}
+
+// explainLock opens the case of a customer who has used up their attempts under version 8, which opened none.
+func (s *Service) explainLock(ctx context.Context, tenant string, p *Standing) error {
+	isUndecidedAttempt := func(x *command.Session) bool { return x.LastAttempt }
+	approval := slices.IndexFunc(p.Sessions, state.ApprovalStands)
+	if !p.IsCustomer() || approval < 0 || slices.ContainsFunc(p.Sessions, isUndecidedAttempt) {
+		return nil
+	}
+	x := p.Sessions[approval]
+	used, err := state.Read(s.Store.State, func(v *state.View) (uint32, error) {
+		if !v.HasSafeDefaults() {
+			return 0, nil
+		}
+		return v.Reauthentications(tenant, x.Subject)
+	})
+	if used == 0 {
+		return err
+	}
+
+	active, err := s.Policies.Active(tenant)
+	if err != nil || used < active.Settings.MaxReauthentications() {
+		return err
+	}
+	return s.propose(ctx, tenant, command.Type_FOLLOW_UP, &command.FollowUp{Reason: state.ReasonLocked, Sessions: []string{x.Id}})
 }
 
 // listFailedAttempts shows the newest failed re-authentications in the case that they have opened.

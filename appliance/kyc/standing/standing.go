@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -39,6 +40,7 @@ type Standing struct {
 	dismissed    []string        // the sessions whose finding staff have dismissed
 	endedNs      int64           // when the relationship has ended, or 0
 	hasReference bool
+	opened       person.Record // Record with its facts, once an assessment has needed them
 }
 
 // Of returns the standing of the person to whom a subject belongs. It reads only that person's rows.

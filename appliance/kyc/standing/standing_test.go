@@ -152,7 +152,7 @@ func TestRevokedCustomerIsStillScreened(t *testing.T) {
 	require.Equal(t, state.InReview, b.State(s), "state after the listing")
 	assert.Equal(t, b.Cluster.Now(), record(t, b, s).LastScreened.At, "last screening")
 	b.Judge(b.Officer, s, "w-1", "false_positive")
-	approveByTwo(t, b, s, "not_listed")
+	approveByTwo(t, b, s, "same_person")
 }
 
 func TestFalsePositiveCoversOnlyItsParty(t *testing.T) {

@@ -69,6 +69,9 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 			return nil, err
 		}
 	}
+	if err := s.explainHold(r); err != nil {
+		return nil, err
+	}
 	out.add(r, sessions)
 	return out, nil
 }

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
+	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -117,6 +118,7 @@ func (p *Pipeline) isLeftUnfinished(row *command.Session) bool {
 // examineSetAside checks each document that the customer has replaced, as if it had been submitted with the selfie.
 func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 	v.setAside, v.asidePortraits = nil, map[int]face.Template{}
+	v.unfinished = map[string][]*document.Document{}
 	var counted []*asideDocument
 	for _, d := range v.asideDocuments {
 		// The session's own pictures are screened anyway. Reading them again would make each call that an overloaded node has
@@ -134,6 +136,7 @@ func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 		}
 		if d.isOnlyScreened {
 			found = records.SetAside{Document: found.Document, Unsure: true}
+			v.unfinished[d.session.Id] = append(v.unfinished[d.session.Id], found.Document)
 			isListed, err := p.namesListedPerson(ctx, v.session, found)
 			if err != nil {
 				return err

@@ -87,6 +87,7 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 		}
 		v.applicant.SelfieDigest = v.selfieDigest
 		v.applicant.SetAside = v.setAside
+		v.applicant.Unfinished = v.unfinished
 		for _, earlier := range v.setAside {
 			if earlier.Unsure || earlier.Session != "" { // it must not go on file as this person's
 				continue

@@ -27,6 +27,7 @@ import (
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
+	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
@@ -158,6 +159,7 @@ type verification struct {
 	asideDocuments []*asideDocument
 	asidePortraits map[int]face.Template // by index in setAside; only in a document check
 	setAside       []records.SetAside
+	unfinished     map[string][]*document.Document // as in standing.Applicant
 }
 
 // verify takes a session from its stored evidence to a committed decision.

@@ -178,7 +178,8 @@ func TestHonestSessionEndsUndecided(t *testing.T) {
 		assert.Empty(t, b.Events("session.submit"), "submissions of sessions that are %s", ending)
 
 		s := b.Onboard("K-1", emeka)
-		assert.Equal(t, state.Approved, s.State, "state after sessions that are %s", ending)
+		require.Equal(t, []string{"contact.earlier"}, s.Reasons, "the reasons after another person's pictures in sessions that are %s", ending)
+		b.Approve(b.Reviewer, s, "confirmed")
 		b.ActivateList(banktest.Entry("1", ingrid, "sanctions"), banktest.Entry("2", rafael, "sanctions"))
 		assert.Equal(t, state.Approved, b.State(s), "state once the holder of the wrong passport is listed")
 	}

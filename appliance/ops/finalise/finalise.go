@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
@@ -35,6 +36,7 @@ type Service struct {
 	GoLive   *health.GoLive
 	AuditLog *auditlog.Service
 	Policies *policy.Manager
+	Standing *standing.Service
 }
 
 // Finalise raises the active version to the newest that all members support. choices may be nil.

@@ -123,7 +123,8 @@ func (s *Service) countSessions(ctx context.Context, tenant string, out *api.Ten
 	}))
 }
 
-// readPage returns the next sessions in a range, and the cases of those that have one.
+// readPage returns the next sessions in a range, and the cases of those that have one. It leaves out a case that a list has opened
+// about an approval by the rules, because its steps do not show that.
 func (s *Service) readPage(tenant string, r state.SessionRange) (page []*command.Session, cases map[string]*command.Case, err error) {
 	cases = map[string]*command.Case{}
 	err = s.State.View(func(v *state.View) (err error) {
@@ -134,17 +135,28 @@ func (s *Service) readPage(tenant string, r state.SessionRange) (page []*command
 			if cases[session.Id], err = v.Case(tenant, session.Id); err != nil && !errors.Is(err, state.ErrNotFound) {
 				return err
 			}
+			hits, err := state.LoadRaisedHits(v, tenant, session.Id)
+			if err != nil {
+				return err
+			}
+			if slices.ContainsFunc(hits, (*command.Raised).GetApproved) && !slices.ContainsFunc(cases[session.Id].GetSteps(), isReopenedByList) {
+				delete(cases, session.Id)
+			}
 		}
 		return nil
 	})
 	return page, cases, err
 }
 
+// isReopenedByList reports whether a list has reopened a case that was there before.
+func isReopenedByList(step *command.Step) bool { return step.Reason == string(state.ListChanged) }
+
 // isApprovedByPeople reports whether the approval of a session came from its case, which may be nil. It did not if the case began
-// with an alert or a finding about a customer whom the rules had approved.
+// with an alert, a finding or a doubt about a customer whom the rules had approved.
 func isApprovedByPeople(c *command.Case) bool {
 	steps := c.GetSteps()
-	if len(steps) > 0 && steps[0].Action == state.StepReopen && steps[0].Reason != "" {
+	beginsReopened := len(steps) > 0 && steps[0].Action == state.StepReopen
+	if beginsReopened && (steps[0].Reason != "" || slices.Contains(c.Reasons, state.ReasonDoubted)) {
 		return false
 	}
 	return c.GetFollows() != "" || slices.ContainsFunc(steps, func(step *command.Step) bool { return step.Action == state.StepDecide })
@@ -159,7 +171,8 @@ func count(s *command.Session, c *command.Case, sender *api.KeyPreview, tenant *
 	if isUploaded && slices.Contains([]string{"web", "app", "phone"}, channel) {
 		sender.Remote++
 	}
-	if s.Outcome != state.Approved || isApprovedByPeople(c) {
+	wasApproved := s.Outcome == state.Approved || s.Past.GetApproved() // a case may have come since
+	if !wasApproved || isApprovedByPeople(c) {
 		return
 	}
 

@@ -60,6 +60,16 @@ func TestCountLeavesOutWhatPeopleHaveApproved(t *testing.T) {
 	}
 }
 
+func TestCountIncludesAnApprovalThatHasGotACase(t *testing.T) {
+	doubted := &command.Case{Reasons: []string{state.ReasonDoubted}, Steps: []*command.Step{{Action: state.StepReopen}, {Action: state.StepDecide}}}
+	for outcome, c := range map[string]*command.Case{state.InReview: {}, state.Rejected: doubted} {
+		var key api.KeyPreview
+		s := &command.Session{Kind: state.KindIdentity, Outcome: outcome, Attended: true, Past: &command.Past{Approved: true}}
+		count(s, c, &key, &api.TenantPreview{})
+		assert.Equal(t, 1, key.Claimed, "the claims of a session that is %s now", outcome)
+	}
+}
+
 func TestTheChoicesOfAnyBankFitIntoAnEvent(t *testing.T) {
 	own := &command.TenantChoices{Tenant: "ten_a", ScreensElsewhere: true, MayVouch: slices.Repeat([]string{"cli_a"}, 1000)}
 	facts := choiceFacts(&command.Finalise{Tenants: []*command.TenantChoices{own}})

@@ -1,7 +1,6 @@
 package finalise
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,42 +74,17 @@ func (s *Service) warnings(ctx context.Context, tenant string) ([]string, error)
 		all = append(all, "it will take two compliance officers to lift a hold, unblock a face or clear an exact hit, and the tenant has fewer; appoint them")
 	}
 
-	disagreeing, err := s.countHeldWithoutCase(ctx, tenant)
+	held, err := s.holdWarnings(ctx, tenant)
 	if err != nil {
 		return nil, err
 	}
-	if disagreeing > 0 {
-		all = append(all, fmt.Sprintf("customers who are approved beside their own alert or true match will be held, and get a case: %d; "+
-			"no webhook is told, so look at the compliance queue after finalising", disagreeing))
-	}
+	all = append(all, held...)
 
 	_, waived, err := s.countDecisions(ctx, tenant)
 	if waived > 0 {
 		all = append(all, "it has accepted specimens, whose holders would stay on file as real customers; erase them, or make the cluster a trial")
 	}
 	return all, err
-}
-
-// countHeldWithoutCase counts the customers whose rows disagree, and to whom the migration of the statuses will give a case.
-func (s *Service) countHeldWithoutCase(ctx context.Context, tenant string) (n int, err error) {
-	for after, more := "", true; more && err == nil; {
-		err = cmp.Or(ctx.Err(), s.State.View(func(v *state.View) error {
-			page, err := v.Subjects(tenant, after, pageSize)
-			more = len(page) == pageSize
-			for _, u := range page {
-				isHeld, err := v.IsHeldWithoutCase(u)
-				if err != nil {
-					return err
-				}
-				if isHeld {
-					n++
-				}
-				after = u.Id
-			}
-			return err
-		}))
-	}
-	return n, err
 }
 
 // keyWarnings returns what an operator's key has done lately, and will no longer be allowed to.
