@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
@@ -210,7 +211,7 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 			return nil, err
 		}
 	}
-	own, err := m.lookupPerson(tenant, q.Subject, q.sameAs)
+	own, err := m.lookupPerson(tenant, q.since, q.Subject, q.sameAs)
 	if err != nil {
 		return nil, err
 	}
@@ -334,8 +335,9 @@ type person struct {
 	faces    map[uint64]bool
 }
 
-// lookupPerson returns the given subjects, those linked to them, and their enrolments.
-func (m *Manager) lookupPerson(tenant string, subjects ...string) (*person, error) {
+// lookupPerson returns the given subjects, those linked to them, and their enrolments. If since is not 0, it returns only the later
+// ones, and reads none of the person's templates.
+func (m *Manager) lookupPerson(tenant string, since uint64, subjects ...string) (*person, error) {
 	p := &person{map[string]bool{}, map[uint64]bool{}}
 	err := m.State.View(func(v *state.View) error {
 		for _, subject := range subjects {
@@ -346,6 +348,16 @@ func (m *Manager) lookupPerson(tenant string, subjects ...string) (*person, erro
 				p.subjects[one] = true
 			}
 		}
+		if since > 0 {
+			later, err := v.Enrolments(tenant, since, math.MaxInt)
+			for _, e := range later {
+				if p.subjects[e.Subject] {
+					p.faces[e.Index] = true
+				}
+			}
+			return err
+		}
+
 		for subject := range p.subjects {
 			for _, session := range v.SubjectSessionIDs(tenant, subject, maxSessions) {
 				switch t, err := v.Template(tenant, session); {
