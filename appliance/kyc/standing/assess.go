@@ -70,6 +70,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	if err := s.Store.State.View(out.read); err != nil {
 		return nil, err
 	}
+	out.dropChanceResemblances()
 	steps := []func(context.Context, *Assessment) error{
 		s.findChanges, s.checkClearance, s.checkFindings, s.checkNamesakes, s.checkChanges, s.checkReplay, s.checkSetAside,
 		s.checkContacts,
@@ -128,6 +129,16 @@ func (r *Assessment) read(v *state.View) error {
 		}
 	}
 	return nil
+}
+
+// dropChanceResemblances leaves out the applicants without a finding whose face would not be a duplicate among the customers. Their
+// list is smaller, and so has a lower threshold, at which it would send as many strangers to review as all customers do.
+func (r *Assessment) dropChanceResemblances() {
+	found := r.applicant.Found
+	r.matching = slices.DeleteFunc(r.matching, func(c measurement.Candidate) bool {
+		hasNoFinding := func(p *Standing) bool { return slices.Contains(p.Subjects, c.Subject) && len(p.Findings) == 0 }
+		return c.Model == found.Model && c.Similarity < found.Subjects.Threshold && slices.ContainsFunc(r.others, hasNoFinding)
+	})
 }
 
 // isWeighed reports whether people have approved this person in view of something. Another face inherits none of that.

@@ -9,8 +9,13 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/packs"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/state"
 )
@@ -95,6 +100,28 @@ func TestOtherContactsAreReviewedOnce(t *testing.T) {
 		require.Equal(t, state.Approved, b.State(s), "after %s and one vote", what)
 		assert.Equal(t, state.Approved, b.Onboard(c.reference, c.applicant).State, "the next application after %s", what)
 	}
+}
+
+func TestApplicantWithoutAFindingTakesTheCustomersThreshold(t *testing.T) {
+	const amongAMillion = 0.61
+	b := banktest.New(t)
+	expired := b.Verify("K-2", ingrid.Passport().With("document.expired"), ingrid.Selfie())
+	forged := b.Verify("K-3", rafael.Passport().With("document.print"), rafael.Selfie())
+	model := packs.Fixed(enginetest.Shared(t)).Active.Model()
+	s := b.Create(state.KindIdentity, "K-1")
+
+	objects := func(to *session.Session, similarity float64) bool {
+		similar := measurement.Candidate{ID: to.Id, Subject: to.Subject, Model: model, Similarity: similarity}
+		a := &standing.Applicant{Session: s.Session, Identities: [][]person.Identity{records.Identity{Name: emeka.Name(), Birth: emeka.Birth}.Forms()}}
+		a.Found = &measurement.SearchResult{Model: model, Applicants: &measurement.ListResult{Candidates: []measurement.Candidate{similar}}}
+		a.Found.Subjects.Threshold = amongAMillion
+		r, err := b.Standing.Assess(t.Context(), a)
+		require.NoError(t, err)
+		return len(r.Objections) > 0
+	}
+	assert.False(t, objects(expired, 0.55), "whether a faint resemblance objects")
+	assert.True(t, objects(expired, 0.65), "whether a clear one does")
+	assert.True(t, objects(forged, 0.55), "whether a faint resemblance to a finding does")
 }
 
 func TestRevokedPassportPassesNoDocumentCheck(t *testing.T) {
