@@ -10295,6 +10295,7 @@ type Imported struct {
 	ActiveNs      int64                  `protobuf:"varint,5,opt,name=active_ns,json=activeNs,proto3" json:"active_ns,omitempty"` // when an import made the relationship active
 	EndedNs       int64                  `protobuf:"varint,400,opt,name=ended_ns,json=endedNs,proto3" json:"ended_ns,omitempty"`  // the end of the relationship, if an import has set it
 	Application   bool                   `protobuf:"varint,401,opt,name=application,proto3" json:"application,omitempty"`         // it is of somebody whom the bank has not accepted, and so never on file
+	InFile        bool                   `protobuf:"varint,500,opt,name=in_file,json=inFile,proto3" json:"in_file,omitempty"`     // a screened file has named the customer too, so they stay one if the imports are undone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10374,6 +10375,13 @@ func (x *Imported) GetEndedNs() int64 {
 func (x *Imported) GetApplication() bool {
 	if x != nil {
 		return x.Application
+	}
+	return false
+}
+
+func (x *Imported) GetInFile() bool {
+	if x != nil {
+		return x.InFile
 	}
 	return false
 }
@@ -22370,6 +22378,7 @@ type PersonChange struct {
 	ReplacesFace     bool                   `protobuf:"varint,2,opt,name=replaces_face,json=replacesFace,proto3" json:"replaces_face,omitempty"`
 	EarlierHolders   []string               `protobuf:"bytes,3,rep,name=earlier_holders,json=earlierHolders,proto3" json:"earlier_holders,omitempty"`       // sessions of other people, who are on file with the same document
 	MatchingSubjects []string               `protobuf:"bytes,4,rep,name=matching_subjects,json=matchingSubjects,proto3" json:"matching_subjects,omitempty"` // whose faces stay, because only the other one of two joined records has another face
+	Strangers        []string               `protobuf:"bytes,500,rep,name=strangers,proto3" json:"strangers,omitempty"`                                     // applications under the same reference that show another face than this first one
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -22428,6 +22437,13 @@ func (x *PersonChange) GetEarlierHolders() []string {
 func (x *PersonChange) GetMatchingSubjects() []string {
 	if x != nil {
 		return x.MatchingSubjects
+	}
+	return nil
+}
+
+func (x *PersonChange) GetStrangers() []string {
+	if x != nil {
+		return x.Strangers
 	}
 	return nil
 }
@@ -23847,7 +23863,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05bases\x18\b \x03(\v2\x18.gatehouse.command.BasisR\x05bases\x12/\n" +
 	"\x04hold\x18\t \x01(\v2\x1b.gatehouse.command.FollowUpR\x04hold\x12/\n" +
 	"\x05marks\x18\x90\x03 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12\x19\n" +
-	"\afinding\x18\x91\x03 \x01(\fR\afinding\"\xf9\x01\n" +
+	"\afinding\x18\x91\x03 \x01(\fR\afinding\"\x93\x02\n" +
 	"\bImported\x128\n" +
 	"\aentries\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportEntryR\aentries\x12\x1f\n" +
 	"\vnew_subject\x18\x02 \x01(\bR\n" +
@@ -23857,7 +23873,8 @@ const file_command_proto_rawDesc = "" +
 	"\aface_ns\x18\x04 \x01(\x03R\x06faceNs\x12\x1b\n" +
 	"\tactive_ns\x18\x05 \x01(\x03R\bactiveNs\x12\x1a\n" +
 	"\bended_ns\x18\x90\x03 \x01(\x03R\aendedNs\x12!\n" +
-	"\vapplication\x18\x91\x03 \x01(\bR\vapplication\"\xe8\x01\n" +
+	"\vapplication\x18\x91\x03 \x01(\bR\vapplication\x12\x18\n" +
+	"\ain_file\x18\xf4\x03 \x01(\bR\x06inFile\"\xe8\x01\n" +
 	"\vImportEntry\x12\x16\n" +
 	"\x06import\x18\x01 \x01(\tR\x06import\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1a\n" +
@@ -24994,12 +25011,13 @@ const file_command_proto_rawDesc = "" +
 	"\vlook_alikes\x18\x10 \x03(\tR\n" +
 	"lookAlikes\x12\x1d\n" +
 	"\n" +
-	"taken_from\x18\x11 \x03(\tR\ttakenFrom\"\xbf\x01\n" +
+	"taken_from\x18\x11 \x03(\tR\ttakenFrom\"\xde\x01\n" +
 	"\fPersonChange\x124\n" +
 	"\x05entry\x18\x01 \x01(\v2\x1e.gatehouse.command.PersonEntryR\x05entry\x12#\n" +
 	"\rreplaces_face\x18\x02 \x01(\bR\freplacesFace\x12'\n" +
 	"\x0fearlier_holders\x18\x03 \x03(\tR\x0eearlierHolders\x12+\n" +
-	"\x11matching_subjects\x18\x04 \x03(\tR\x10matchingSubjects\"{\n" +
+	"\x11matching_subjects\x18\x04 \x03(\tR\x10matchingSubjects\x12\x1d\n" +
+	"\tstrangers\x18\xf4\x03 \x03(\tR\tstrangers\"{\n" +
 	"\fStoreRecords\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.gatehouse.command.StoredRecordR\arecords\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +

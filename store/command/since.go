@@ -31,6 +31,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DecideCase.replayed":          9,
 	"DecideCase.unblock":           9,
 	"FollowUp.blocked":             9,
+	"Imported.in_file":             9,
+	"PersonChange.strangers":       9,
 	"Session.last_attempt":         9,
 	"Step.replayed":                9,
 	"Client.may_vouch":             9,

@@ -315,6 +315,9 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	}
 
 	if hasCustomerCases(a) {
+		if IsCleared(s) { // the approval has weighed those findings, and the next one must be seen to be new
+			c.Reasons = slices.DeleteFunc(c.Reasons, func(code string) bool { return code == ReasonSharedFinding })
+		}
 		explainReopening(c, s)
 	}
 	if ApprovalStands(s) {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -28,6 +29,10 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: t, Desk: t.Desk, Reasons: s.Reasons}
 	if had, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id)); err == nil {
 		c.Steps, c.Earlier, c.Comments, c.SameFaceAs = had.Steps, had.Earlier, had.Comments, had.SameFaceAs
+		isReached := hasCustomerCases(a) && had.State == CaseWaiting && ApprovalStands(s) && slices.Contains(had.Reasons, ReasonSharedFinding)
+		if isReached && !slices.Contains(c.Reasons, ReasonSharedFinding) { // new pictures do not end what holds the customer
+			c.Reasons = append(slices.Clone(c.Reasons), ReasonSharedFinding)
+		}
 		if why == listChanged { // earlier votes did not consider the new screening hit
 			a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
 		}

@@ -137,8 +137,8 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 		if err != nil {
 			return db.CorruptRowError(table.Identities, table.Key(a.Tenant, s.Id), err)
 		}
-		if bytes.Equal(kept.Sealed, m.Identity) { // the command only brings alerts
-			return nil
+		if bytes.Equal(kept.Sealed, m.Identity) { // the command brings only alerts, or the news that a file has the customer
+			return a.noteInFile(s)
 		}
 		action = audit.MonitoringUpdate
 	case s.State == Unmonitored:
@@ -146,9 +146,9 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	}
 	if s.Imported != nil && a.Type == command.Type_MONITOR_CUSTOMERS {
 		s.Imported.NewSubject = false
-		if hasStatuses(a) && !IsImported(s) { // this file vouches for a record that an undone import has left
-			s.Imported.NewRecord = false
-		}
+	}
+	if err := a.noteInFile(s); err != nil {
+		return err
 	}
 	a.followUpOnImport(s)
 	a.setMonitoringEnd(s, 0)
@@ -166,6 +166,21 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 		return err
 	}
 	return cmp.Or(a.SaveSession(s), a.recordFile(s, func(e *command.PersonEntry) { e.Numbers = m.Numbers }))
+}
+
+// restsOnImports reports whether nothing but imports has said that the person of a monitoring record is a customer.
+func restsOnImports(s *command.Session) bool { return s.Imported.GetNewRecord() && !s.Imported.InFile }
+
+// AwaitsFile reports whether a screened file's row is news for a monitoring record, even if it has the same identity.
+func (v *View) AwaitsFile(s *command.Session) bool { return hasStatuses(v) && restsOnImports(s) }
+
+// noteInFile records that a screened file has named an imported customer.
+func (a *applier) noteInFile(s *command.Session) error {
+	if a.Type != command.Type_MONITOR_CUSTOMERS || !hasStatuses(a) || !restsOnImports(s) {
+		return nil
+	}
+	s.Imported.InFile = true
+	return a.SaveSession(s)
 }
 
 // ensureMonitoredSubject stores a subject that comes with a key. One that comes without must be on file.

@@ -118,10 +118,32 @@ func (a *applier) acceptByVotes(c *command.Case, p *command.DecideCase) (earlier
 		if err != nil {
 			return nil, err
 		}
+		if err := a.markStrangers(s, change.Strangers); err != nil {
+			return nil, err
+		}
 		earlier = append(earlier, change.EarlierHolders...)
 		earlier = slices.DeleteFunc(earlier, func(other string) bool { return other == id })
 	}
 	return slices.Compact(slices.Sorted(slices.Values(earlier))), nil
+}
+
+// markStrangers notes that some applications show another person than the one who has just become the customer. The rules could not
+// know that, because no face was on file.
+func (a *applier) markStrangers(customer *command.Session, sessions []string) error {
+	if len(sessions) > MaxHeld {
+		return rule.Refuse(Malformed)
+	}
+	for _, id := range sessions {
+		s, err := a.loadLiveSession(id)
+		if s != nil && s.Marks != nil && s.Subject == customer.Subject && id != customer.Id {
+			s.Marks.OtherFace = true
+			err = a.SaveSession(s)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // countVotes returns how many people an entry counts for an outcome.

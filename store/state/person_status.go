@@ -68,7 +68,7 @@ func computeStatus(r db.Scanner, first *command.Subject) (computedStatus, error)
 	}
 
 	for _, one := range approvals {
-		if holds, err := one.holdsCustomer(r); holds || err != nil {
+		if holds, err := one.holdsCustomer(r, record); holds || err != nil {
 			return computedStatus{status: StatusHeld}, err
 		}
 	}
@@ -170,18 +170,18 @@ func (one approval) makesCustomer(first *command.Subject, entry *command.PersonE
 	if !IsMonitoring(one.Session) {
 		return entry != nil && IsLive(entry)
 	}
-	isUndone := one.Imported.GetNewRecord() && !IsImported(one.Session)
+	isUndone := restsOnImports(one.Session) && !IsImported(one.Session)
 	isFormer := ImportedStatus(one.Session) != "" && first.Relationship != RelationshipActive
 	return one.MonitoringEndedNs == 0 && !isUndone && !isFormer
 }
 
 // holdsCustomer reports whether the approval has a case that holds its customer. Every other case holds nobody.
-func (one approval) holdsCustomer(r db.Reader) (bool, error) {
+func (one approval) holdsCustomer(r db.Reader, record *Record) (bool, error) {
 	if !HasUndecidedCase(one.Session) {
 		return false, nil
 	}
 	c := one.review
-	if c == nil || c.Disputed || slices.ContainsFunc(c.Reasons, isHoldingReason) {
+	if c == nil || c.Disputed || record.IsRevoked(one.Id) || slices.ContainsFunc(c.Reasons, isHoldingReason) {
 		return true, nil
 	}
 	if slices.ContainsFunc(StepsSinceApproval(one.Session, c), questionsApproval) {

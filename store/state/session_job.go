@@ -80,6 +80,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 		if err := a.linkSubject(s.Subject, p.SameAs); err != nil {
 			return err
 		}
+		if hasCustomerCases(a) { // so that the customer's open case leaves it approved
+			a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
+		}
 	}
 	why := ""
 	if again {

@@ -105,7 +105,10 @@ func (m *model) recordRows(v *visit, record []*entry) []row {
 
 	mayHaveOther := some(pictures, func(e *entry) bool { return e.face != v.look() && e.onFile != no }) || m.hasPictures(v) != yes
 	otherFace := min(is(len(pictures) > 0), max(not(m.hasFace(record, v.look())), perhapsIf(mayHaveOther)))
-
+	if selfies := filter(record, func(e *entry) bool { return e.isSelfie }); v.face != "" && len(selfies) > 0 { // no portrait makes up for one
+		isVerified := surelyIf(some(selfies, func(e *entry) bool { return !e.isRow }))
+		otherFace = max(otherFace, min(not(m.hasFace(selfies, v.face)), isVerified))
+	}
 	otherFace = min(otherFace, max(is(v.face != ""), m.hasPictures(v))) // a portrait that is deleted is no face
 
 	isKnown := func(e *entry) bool { return !e.isLost && some(e.names, i.is) }
@@ -116,15 +119,19 @@ func (m *model) recordRows(v *visit, record []*entry) []row {
 	isKnownSince := some(record, func(e *entry) bool {
 		return isKnown(e) && some(anchors, func(a *entry) bool { return a.step <= e.step })
 	})
-	otherIdentity := between(only(anchors, isFar) && !isKnownSince, !isCurrent && some(record, isFar))
+	isFarFromAll := func(e *entry) bool { // a typed identity is accepted beside the one that was read
+		isNear := func(known identity) bool { return known.name != "" && known.resembles(i) }
+		return isFar(e) && !some(record, func(o *entry) bool { return o.identity.is(e.identity) && some(o.names, isNear) })
+	}
+	otherIdentity := between(only(anchors, isFarFromAll) && !isKnownSince, !isCurrent && some(record, isFar))
 
-	isRenamed := func(e *entry) bool { return e.identity.name != i.name }
+	isRenamed := func(e *entry) bool { return e.identity.differsFrom(i) }
 	firstFace := min(is(len(pictures) == 0), between(i.name != "" && only(anchors, isRenamed), some(record, isRenamed)))
 	return []row{
 		{"rule 3", "another name or date of birth", bound(otherName), onePerson},
 		{"rule 3", "another name and date of birth", bound(otherIdentity), twoPeople},
 		{"rule 3", "another face", bound(otherFace), twoPeople},
-		{"rule 3", "a first face with another name", bound(firstFace), twoPeople},
+		{"rule 3", "a first face with another name or date of birth", bound(firstFace), twoPeople},
 	}
 }
 

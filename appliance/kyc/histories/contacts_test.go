@@ -1,6 +1,8 @@
 package histories
 
 import (
+	"slices"
+
 	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/store/state"
 )
@@ -15,7 +17,9 @@ func (m *model) isContact(v, o *visit) truth {
 	byFinding := anyOf(m.findingsOf(o), func(f *finding) truth { return m.shares(v, f) })
 	byFace := anyOf(v.shown, func(face string) truth { return min(v.showsFace(face), m.isFoundBy(o, face)) })
 	byDocument := min(v.sharesDocument(o), m.keepsDocument(o))
-	return max(is(o.person == v.person), byFinding, byFace, byDocument)
+	// The rules may have joined it to a customer whose reference it has not given.
+	byReference := min(is(o.person == v.person), surelyIf(v.reference != "" || o.subject == v.subject || len(m.entriesOf(o)) > 0))
+	return max(byReference, byFinding, byFace, byDocument)
 }
 
 // isFoundBy says whether a later application finds o by a face. It cannot find a portrait.
@@ -39,7 +43,7 @@ func (m *model) isHarmless(v, o *visit) truth {
 		return maybe
 	}
 	hasFinding := anyOf(m.findingsOf(o), func(f *finding) truth { return f.stands })
-	isDismissed := is(o.isDismissed && !o.stands)
+	isDismissed := min(is(o.isDismissed && !o.stands), surelyIf(!o.inCase || len(o.voters) == 0)) // a secret vote may be against it
 	isPlain := min(is(!o.wasOverruled), max(m.isThisCustomer(v, o), m.isOwnAttempt(v, o)))
 	return min(not(hasFinding), max(isDismissed, isPlain))
 }
@@ -71,7 +75,7 @@ func (m *model) isOwnAttempt(v, o *visit) truth {
 
 	isRefusedAsExpired := o.state == state.Rejected && o.hasFault("expired") && len(o.reasons) == 1 && o.typed.name == ""
 	mayBeInnocent := o.hasFault("expired", "blurred", "dim", "doubtful", "signed", "registered") || m.days >= validDays ||
-		o.has("screening.not_searched", "screening.awaits_list")
+		o.has("screening.not_searched", "screening.awaits_list", "duplicate.face")
 	return min(not(min(is(showsOther), m.hasPictures(o))), between(isRefusedAsExpired && m.days-o.day < applicantDays, mayBeInnocent))
 }
 
@@ -86,9 +90,10 @@ type weighing struct {
 
 // weigh notes what the approvers of v have seen. That includes v itself.
 func (m *model) weigh(v *visit, by verdict) {
+	isAboutFormer := v.relationship == state.RelationshipEnded && (v.stands || v.endedIn >= v.submitted) // and not about their return
 	note := func(of string, wasSeen, hadDocument truth) {
 		if wasSeen != no {
-			wasSeen = min(wasSeen, m.hasPictures(v), surelyIf(v.isLegible() && v.isApplication()))
+			wasSeen = min(wasSeen, m.hasPictures(v), surelyIf(v.isLegible() && v.isApplication()), surelyIf(!isAboutFormer))
 			m.weighings = append(m.weighings, &weighing{v.id, of, m.now, wasSeen, hadDocument, by.gave(state.ReasonOtherOnFile) == yes})
 		}
 	}
@@ -96,8 +101,13 @@ func (m *model) weigh(v *visit, by verdict) {
 	for _, o := range m.visits {
 		note(o.id, min(m.isContact(v, o), surelyIf(o.submitted < v.submitted && (!v.stands || o.person == v.person))), v.sharesDocument(o))
 	}
-	for _, f := range filter(m.findings, func(f *finding) bool { return f.kind == blocked }) {
-		note(f.entry, m.shares(v, f), yes)
+	for _, f := range m.findings {
+		isShown := min(perhapsIf(v.stands && f.isConfirmed && by.suffice(twoOfficers)), m.isOwn(v, f)) // as the reason of the customer's case
+		if f.kind == blocked {
+			note(f.entry, max(m.shares(v, f), isShown), yes)
+		} else {
+			note(f.source, isShown, yes)
+		}
 	}
 }
 
@@ -131,17 +141,28 @@ func (m *model) sharesMarkedDocument(v *visit, id string) truth {
 func (m *model) isWeighed(v, o *visit) truth {
 	isOtherCustomer := o.person != v.person && len(m.entriesOf(o)) > 0
 	weighed := m.weighedSince(v, o.id, o.changed, o.touched, isOtherCustomer)
-	if isOtherCustomer { // an answer is about both customers, and lasts
-		isToldApart := some(m.weighings, func(w *weighing) bool {
-			of := m.visit(w.of)
-			return w.isToldApart && of != nil && of.person == v.person && m.visit(w.in).person == o.person
-		})
-		weighed = max(weighed, min(perhapsIf(isToldApart), not(v.sharesDocument(o))))
+	if m.areToldApart(v, o) {
+		isMarked := anyOf(m.findingsOf(o), func(f *finding) truth { return m.shares(v, f) })
+		weighed = max(weighed, min(maybe, not(v.sharesDocument(o)), not(isMarked), m.belongs(o)))
+	}
+	if isOtherCustomer { // an answer is about the customer, and not about one of their sessions
 		weighed = max(weighed, anyOf(m.visitsOf(o), func(sibling *visit) truth {
 			return min(maybe, m.weighedSince(v, sibling.id, 0, 0, true), max(is(o.changed == 0), not(v.sharesDocument(o))))
 		}))
 	}
 	return weighed
+}
+
+// areToldApart reports whether staff may have said, in a case of either, that the people of two visits are not the same.
+func (m *model) areToldApart(v, o *visit) bool {
+	return v.person != o.person && some(m.weighings, func(w *weighing) bool {
+		of := m.visit(w.of)
+		if !w.isToldApart || of == nil {
+			return false
+		}
+		both := []string{of.person, m.visit(w.in).person}
+		return slices.Contains(both, v.person) && slices.Contains(both, o.person)
+	})
 }
 
 // contactRows returns a row of rule 3's table for each contact that may be neither harmless nor weighed.

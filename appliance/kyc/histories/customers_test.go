@@ -21,7 +21,7 @@ func (w *world) checkAlone(decided, v *visit) {
 // standing returns the approvals and the imported rows that stand for v's person.
 func (m *model) standing(v *visit) []*visit {
 	return filter(m.visitsOf(v), func(o *visit) bool {
-		isUndone := o.kind == imported && len(o.files) == 0 && !o.isInScreenedFile
+		isUndone := o.kind == imported && len(o.files) == 0 && o.isInScreenedFile == no
 		return o.stands && o.kind != state.KindReauthentication && !isUndone
 	})
 }
@@ -60,11 +60,29 @@ func (m *model) isHeld(v *visit) (held truth, why string) {
 // isCustomer says whether any approval or imported row of v's person stands.
 func (m *model) isCustomer(v *visit) truth {
 	isInReview := some(m.visitsOf(v), func(o *visit) bool { return o.kind == imported && o.inCase && !o.isRejected })
-	return max(perhapsIf(isInReview), anyOf(m.standing(v), func(o *visit) truth { return not(o.isReplaced) }))
+	return max(perhapsIf(isInReview), anyOf(m.standing(v), (*visit).isCustomers))
 }
 
+// isCustomers says whether an approval has not passed to another person. A row only loses its photograph.
+func (v *visit) isCustomers() truth { return max(not(v.isReplaced), is(v.kind == imported)) }
+
 func (m *model) hasEnded(v *visit) truth {
-	return max(is(v.relationship == state.RelationshipEnded), not(m.isCustomer(v)))
+	isPresent := anyOf(m.standing(v), func(o *visit) truth { return min(o.isCustomers(), o.isPresentCustomer()) })
+	isUndoneInReview := len(m.standing(v)) == 0 && m.isCustomer(v) == maybe
+	return max(is(v.relationship == state.RelationshipEnded), min(not(isPresent), surelyIf(!isUndoneInReview)))
+}
+
+// isFormer reports whether a visit is the row of a former customer, for whom the bank has reported no new account.
+func (v *visit) isFormer() bool {
+	return len(v.files) > 0 && v.files[len(v.files)-1].status != "" && v.relationship != state.RelationshipActive
+}
+
+// isPresentCustomer says whether an approval or a row that stands is neither a former customer's, nor left by an undone import.
+func (v *visit) isPresentCustomer() truth {
+	if v.kind == imported && len(v.files) == 0 {
+		return v.isInScreenedFile
+	}
+	return is(!v.isFormer())
 }
 
 func (w *world) checkCustomers() {

@@ -92,16 +92,21 @@ func (w *world) checkApplication(v *visit) {
 // mayAskForMore reports whether the bank's rule set may hold an application that the page lets pass: its lists are too old, the face has
 // been tried with several documents, or it is a duplicate of a customer from whom staff have not told it apart.
 func (m *model) mayAskForMore(v *visit) bool {
+	isDuplicate := some(m.visits, func(o *visit) bool {
+		return o.person != v.person && len(m.entriesOf(o)) > 0 && m.isContact(v, o) != no && m.isWeighed(v, o) != yes
+	})
+	return m.staleList() != "" || (isDuplicate && v.has("duplicate.face")) || (m.hasTriedMany(v) && v.has("duplicate.attempts"))
+}
+
+// hasTriedMany reports whether the face of v may have come with three documents, which fails a check under any rule set.
+func (m *model) hasTriedMany(v *visit) bool {
 	documents := map[string]bool{}
 	for _, o := range filter(m.visits, func(o *visit) bool { return o.hasShown(v.face) }) {
 		for _, i := range o.names {
 			documents[i.number] = true
 		}
 	}
-	isDuplicate := some(m.visits, func(o *visit) bool {
-		return o.person != v.person && len(m.entriesOf(o)) > 0 && m.isContact(v, o) != no && m.isWeighed(v, o) != yes
-	})
-	return m.staleList() != "" || (isDuplicate && v.has("duplicate.face")) || (len(documents) > 2 && v.has("duplicate.attempts"))
+	return len(documents) > 2
 }
 
 // failsCheck says whether a session that is not approved has failed a check for fraud. The model knows what the pictures show, but not
@@ -119,7 +124,7 @@ func (m *model) failsCheck(v *visit) truth {
 	isOther := func(o *visit) bool {
 		return m.isContact(v, o) != no && (o.isMixed || o.look() != v.look() || (o.person != v.person && len(m.entriesOf(o)) > 0))
 	}
-	return perhapsIf(some(m.visits, isOther) || v.has("blocklist.face", "duplicate.attempts", "duplicate.face"))
+	return perhapsIf(some(m.visits, isOther) || m.hasTriedMany(v) || v.has("blocklist.face", "duplicate.attempts", "duplicate.face"))
 }
 
 // checkVote checks that an ordinary approval has not waited for more people than the table asks for.
@@ -224,7 +229,7 @@ func (w *world) rejected(v *visit, by verdict, isMeant truth) {
 	if by.gave("listed") != no && some(w.findings, func(f *finding) bool { return f.kind == alert && f.isConfirmed && w.visit(f.source).person == v.person }) {
 		isFraud = min(isFraud, maybe) // the true match may be the finding
 	}
-	w.raise(v, fraud, isFraud)
+	w.raise(v, fraud, isFraud).isOfOtherPerson = by.gave("other_person") != no
 	v.isSenders = min(v.isSenders, max(not(by.gave("not_live")), perhapsIf(v.isRejected || w.find(v, alert) != nil)))
 
 	w.takeBack(v, min(not(by.gave("document_not_valid", "withdrawn", "listed", "blocklisted")), isMeant))

@@ -21,5 +21,5 @@
 //
 // A history is a story with one sentence for each step. A failing one is shrunk and printed, with a plus before the steps of its ending.
 // Add it to testdata/stories.txt, and it is played from then on. SEED=N plays one history, and HISTORIES=N that many from there.
-// INVARIANT="rule 3" checks only that one. With -v, TestStories prints how each story ends.
+// INVARIANT="rule 3" checks only that one. STORY plays only the stories with those words in their titles, and -v prints how they end.
 package histories

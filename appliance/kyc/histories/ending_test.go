@@ -137,8 +137,12 @@ func (w *world) closeCases() {
 	for line := w.nextTask(); line != "" && repeats[line] < maxRepeats; line = w.nextTask() {
 		repeats[line]++
 		w.play(line)
-		if strings.HasSuffix(w.story[w.now], string(problem.EvidenceMissing)) { // the customer has given up a retake
-			w.do("%s rejects %s as withdrawn", carefulPair, parse(line).words["CASE"])
+		name := parse(line).words["CASE"]
+		isRefused := func(kind problem.Kind) bool { return strings.HasSuffix(w.story[w.now], string(kind)) }
+		wasRejected := some(w.visits, func(v *visit) bool { return v.name == name && v.isRejected && v.hasAlertCase })
+		// The customer has given up a retake, or a list has reopened a rejection, which no answer about the list lifts.
+		if isRefused(problem.EvidenceMissing) || (wasRejected && isRefused(problem.BadValue)) {
+			w.do("%s rejects %s as withdrawn", carefulPair, name)
 		}
 	}
 

@@ -30,6 +30,8 @@ type finding struct {
 	isConfirmed, isEscalated bool
 	hasFace                  truth // retention had left the selfie when it arose
 	since                    int
+	isOfOtherPerson          bool // staff may have rejected it as other_person
+	isFromBefore             bool // it has come before the cluster was finalised
 }
 
 func (f *finding) isSanction() bool { return f.kind == alert && topics[f.entry] == "sanction" }
@@ -103,7 +105,11 @@ func (m *model) isOverruled(v *visit, f *finding) truth {
 			since = min(since, o.since)
 		}
 	}
-	return m.weighedSince(v, f.source, since, m.visit(f.source).touched, false)
+	isOfEntry := anyOf(m.findings, func(o *finding) truth { // alerts on one entry are weighed as one
+		isAlike := o.entry == f.entry && o.kind == alert && o.isConfirmed == f.isConfirmed && o.source != f.source
+		return min(perhapsIf(isAlike), m.weighedSince(v, o.source, o.since, o.since, false))
+	})
+	return max(isOfEntry, m.weighedSince(v, f.source, since, m.visit(f.source).touched, false))
 }
 
 // belongs says whether a visit is the customer's own, and no stranger's under their reference.
@@ -122,7 +128,7 @@ func (m *model) belongs(v *visit) truth {
 	case v.isSenders == no && v.kind == state.KindReauthentication:
 		return no
 	case v.isSenders == no:
-		return perhapsIf(isNamed)
+		return perhapsIf(isNamed || only(record, func(e *entry) bool { return e.isRow && e.step > v.submitted }))
 	case !hasStandingFace, m.hasPictures(v) != yes:
 		return maybe
 	}
@@ -140,20 +146,47 @@ func (m *model) isOwn(v *visit, f *finding) truth {
 		return min(f.stands, belongs)
 	}
 
-	byFace := anyOf(record, func(e *entry) truth { return min(m.marks(f, e.face), m.hasOnFile(e, e.face), surelyIf(e.isSelfie)) })
+	byFace := anyOf(record, func(e *entry) truth {
+		return min(m.marks(f, e.face), max(m.hasOnFile(e, e.face), m.standsRetired(e)), surelyIf(e.isSelfie))
+	})
 	byDocument := anyOf(record, func(e *entry) truth {
-		return min(m.visit(e.source).sharesDocument(source), e.onFile, is(f.kind != blocked), surelyIf(same(e.document, source.document)))
+		isMarked := min(m.visit(e.source).sharesDocument(source), is(f.kind != blocked), surelyIf(same(e.document, source.document)))
+		return min(isMarked, max(e.onFile, m.standsRetired(e)))
 	})
 	mayShowThem := source.look() == "" || source.isMixed || !some(record, func(e *entry) bool { return m.hasOnFile(e, e.face) == yes })
-	showsThem := min(max(m.hasFace(record, source.look()), perhapsIf(mayShowThem)), surelyIf(source.face == "" && source.isSenders != no))
+	showsThem := min(max(m.hasFace(record, source.look()), perhapsIf(mayShowThem)), surelyIf(source.face == "" && source.isSenders != no && !f.isOfOtherPerson))
+	cameFirst := !some(record, func(e *entry) bool { return m.visit(e.source).id < source.id && m.visit(e.source).stands })
+	showsThem = max(showsThem, perhapsIf(cameFirst && (source.isSenders == no || f.isOfOtherPerson)))
 	byDocument = min(byDocument, not(m.marks(f, source.face)), showsThem)
 	switch {
-	case f.kind == alert: // the page does not say when another reference's true match is a customer's own
-		return min(f.stands, max(belongs, min(maybe, max(byFace, byDocument))))
+	case f.kind == alert: // staff may have judged it for this customer too
+		return min(f.stands, max(belongs, min(maybe, max(byFace, byDocument, m.sharesRecord(v, f)))))
 	case len(m.entriesOf(source)) == 0:
 		belongs = min(belongs, maybe)
 	}
 	return min(f.stands, max(belongs, byFace, byDocument))
+}
+
+// standsRetired says whether the face of an entry is that of an approval or a row that stands, although it may not be on file.
+func (m *model) standsRetired(e *entry) truth {
+	o := m.visit(e.source)
+	if o.kind == imported {
+		return perhapsIf(o.stands && !e.isWithdrawn)
+	}
+	return perhapsIf(o.stands && o.isReplaced != yes)
+}
+
+// sharesRecord says whether the customer who has v has a face or a document of another customer, whose alert marks their whole record.
+func (m *model) sharesRecord(v *visit, f *finding) truth {
+	source := m.visit(f.source)
+	if source.person == v.person {
+		return no
+	}
+	return min(m.belongs(source), anyOf(m.recordOf(source), func(marked *entry) truth {
+		return perhapsIf(some(m.recordOf(v), func(e *entry) bool {
+			return !e.isLost && !marked.isLost && (same(e.document, marked.document) || (marked.isSelfie && same(e.face, marked.face)))
+		}))
+	}))
 }
 
 // checkRisk checks the rating of the customer who has v.
@@ -172,10 +205,13 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		hasCause = hasCause || isOwn != no
 		if isOwn == yes && anyOf(own, func(o *visit) truth { return w.isOverruled(o, f) }) == no {
 			isEnough := r.Risk == "high" || (r.Risk == "medium" && !f.isConfirmed && f.kind != alert)
+			// The release before takes no note of another's finding in a case that is open already.
+			isFromOutside := f.kind == blocked || w.visit(f.source).person != v.person
+			isEnough = isEnough || (isFromOutside && (f.isFromBefore || !w.isFinalised()) && w.hasCase(v))
 			w.expect("rule 5: a customer's own finding raises their risk", isEnough, "that of %s is %s in spite of %s", v, r.Risk, w.name(f))
 		}
 	}
-	if !hasCause {
+	if !hasCause && w.isFinalised() {
 		w.expect("rule 5: no other finding raises a customer's risk", r.Risk == "low", "that of %s is %s", v, r.Risk)
 	}
 }

@@ -40,6 +40,9 @@ func TestStories(t *testing.T) {
 	s := newStage(t)
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
 		lines := strings.Split(paragraph, "\n")
+		if !strings.Contains(lines[0], os.Getenv("STORY")) {
+			continue
+		}
 		story, broken := s.replay(lines[1:])
 		if broken != nil {
 			t.Errorf("%s breaks %q: %s\n%s", lines[0], broken.rule, broken.detail, strings.Join(story, "\n"))
@@ -97,7 +100,7 @@ func (t *tally) add(seed uint64, counts map[string]int, broken *violation) bool 
 		return false
 	}
 	t.failed[broken.rule] = append(t.failed[broken.rule], seed)
-	return len(t.failed[broken.rule]) <= 2
+	return len(t.failed[broken.rule]) <= 5
 }
 
 func (t *tally) String() string {

@@ -108,7 +108,7 @@ type visit struct {
 	dismissers   []string // the officers who have called its finding an error
 	successor    string   // the ID of the visit that keeps its findings, once it is detached
 
-	isInScreenedFile bool          // which is no import, and cannot be undone
+	isInScreenedFile truth         // which is no import, and cannot be undone
 	files            []*importFile // the imports that have brought it, and stand
 	faceFrom         *importFile   // the one of them that its pictures are from
 	application      *importFile   // the import that has brought it, if it is an application

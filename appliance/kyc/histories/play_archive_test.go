@@ -91,6 +91,7 @@ func (w *world) undoApplication(f *importFile) {
 func (w *world) endImportedFraud(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.isDismissible() })
 	v.isDismissed = true
+	v.isSenders = min(v.isSenders, maybe) // its picture stays only as evidence
 }
 
 // withdrewPhotograph takes in that the imported face of a record is going. An open finding against somebody who was compared with it may

@@ -176,6 +176,9 @@ func (w *world) finalise(step) error {
 	}
 	w.bank.Cluster.Finalise()
 	w.settle()
+	for _, f := range w.findings {
+		f.isFromBefore = true
+	}
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.inCase }) {
 		v.isFromBefore = true
 		w.question(v)

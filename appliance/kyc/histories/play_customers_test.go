@@ -42,7 +42,7 @@ func (w *world) importRow(s step) error {
 	}
 	document, _, _ := strings.Cut(s.words["ROW"], "/")
 	v.cameFrom(carrierOf(document, ""))
-	v.isInScreenedFile = true
+	v.isInScreenedFile = max(v.isInScreenedFile, surelyIf(w.isFinalised() || v.before.state == "")) // the release before keeps no note of it
 	w.importedRow(v, row, 1)
 	return nil
 }

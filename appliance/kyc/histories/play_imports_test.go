@@ -188,6 +188,8 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	}
 	// The imported face may show that a finding under the reference is a stranger's.
 	exposes := v.faceFrom == f && some(w.findings, func(o *finding) bool { return w.visit(o.source).person == v.person && w.isOwn(v, o) != yes })
+	// The case of a finding that staff have weighed elsewhere may close at any time.
+	exposes = exposes || some(w.visitsOf(v), func(o *visit) bool { return o.before.isReached && !o.inCase })
 	isLowered := ruleset.CompareRatings(r.Risk, before.Risk) < 0
 	w.expect("imports: an import lowers no risk", !isLowered || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date

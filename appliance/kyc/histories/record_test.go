@@ -22,6 +22,7 @@ type entry struct {
 	isSelfie          bool  // or an imported picture, and no portrait
 	onFile            truth // it is neither lost nor retired
 	isLost            bool  // it was taken back as fraud or error
+	isWithdrawn       bool  // two people have called this imported photograph wrong
 }
 
 func (m *model) entriesOf(v *visit) []*entry {
@@ -165,6 +166,9 @@ func (w *world) answered(v, o *visit, by verdict, isDisplaced truth) {
 	w.displaced = addOnce(w.displaced, o)
 	if by.rejectsEarlier() != "" && o.kind == imported {
 		w.withdrewPhotograph(o)
+		for _, e := range w.entriesOf(o) {
+			e.isWithdrawn = e.isWithdrawn || (isDisplaced == yes && o.person == v.person && e.face != "")
+		}
 	}
 	if isDisplaced == yes && o.stands && !o.before.inCase {
 		isRepetition := o.person != v.person && some(w.recordOf(o), func(e *entry) bool { return e.document == o.document && e.step < o.submitted })

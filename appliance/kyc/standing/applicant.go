@@ -219,15 +219,32 @@ func (s *Service) portraitOf(ctx context.Context, x *command.Session) (*faces.Pr
 }
 
 // search looks for the applicant's selfie in the galleries.
-func (s *Service) search(ctx context.Context, a *Applicant) error {
-	if a.Face == nil {
-		return nil
+func (s *Service) search(ctx context.Context, a *Applicant) (err error) {
+	face := a.Face
+	if face == nil && state.ApprovalStands(a.Session) {
+		face, err = s.faceWithoutApproval(ctx, a.Session)
 	}
-	found, err := s.Galleries.Identify(ctx, a.Session.Tenant, a.Session.Subject, *a.Face)
+	if face == nil || err != nil {
+		return err
+	}
+	found, err := s.Galleries.Identify(ctx, a.Session.Tenant, a.Session.Subject, *face)
 	if err == nil {
 		a.Found = &found.SearchResult
 	}
 	return err
+}
+
+// faceWithoutApproval returns the face on file of a session's customer if the approval that has brought it is rejected, and otherwise
+// nil. A finding on that face must reach the approvals that still stand.
+func (s *Service) faceWithoutApproval(ctx context.Context, x *command.Session) (*faces.Probe, error) {
+	p, err := s.Of(x.Tenant, x.Subject)
+	if err != nil {
+		return nil, err
+	}
+	if known := p.faceOnFile(); known != nil && !state.ApprovalStands(known) {
+		return s.Faces.SelfieOf(ctx, known)
+	}
+	return nil, nil
 }
 
 // matching returns the candidates of a search that share the face. In a small gallery, the search's threshold is below that of

@@ -315,6 +315,9 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 		if k, err := s.compare(ctx, a, f.session, fromTemplate); k != nil || err != nil {
 			return err == nil && !k.Comparison.Match, err
 		}
+		if differs, err := s.differsFromPortrait(ctx, a, f.session); differs || err != nil {
+			return differs, err
+		}
 	}
 	if (isOwn && f.OfStranger) || (hasDocument && f.session.Marks.GetOtherHolder()) {
 		return true, nil

@@ -76,7 +76,8 @@ type proposed struct {
 	own, joined person.Changes
 	replaced    []string // the sessions with a face on file that it would retire
 	holders     []string // the sessions of other people from whom it would take a document
-	matching    []string // the subjects of the one of two joined records whose face it leaves on file
+	matching    []string // the subjects whose faces it leaves on file, because they match
+	strangers   []string // the applications under its reference that its face, the first on file, shows to be another person's
 	restsOnLink bool
 }
 
@@ -128,8 +129,15 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 		}
 		out.own = person.Compare(record, p)
 	}
-	out.noteReplaced(record, out.own)
+	if faces := record.Faces(); len(faces) > 0 && faces[0].Face == person.Portrait && p.Similarity == person.Same {
+		out.matching = r.own[0].Subjects // a portrait that matches is no earlier holder, even if it cannot stand in for a lost selfie
+	} else {
+		out.noteReplaced(record, out.own)
+	}
 	out.holders = r.sessionsOfHolders(out.own.EarlierHolders())
+	if out.strangers, err = s.findStrangers(ctx, r, a, record); err != nil {
+		return err
+	}
 	out.restsOnLink = person.RestsOnLink(record, p, out.own)
 	out.entry = person.Accept(record, p, out.own)
 
@@ -173,7 +181,7 @@ func (s *Service) checkJoinedRecord(ctx context.Context, r *Assessment, a *Appli
 	switch {
 	case out.own.ReplacesFace() == out.joined.ReplacesFace():
 	case out.own.ReplacesFace():
-		out.matching = r.own[1].Subjects
+		out.matching = slices.Concat(out.matching, r.own[1].Subjects)
 	default:
 		out.matching = r.own[0].Subjects
 	}
@@ -268,6 +276,7 @@ func (s *Service) sealChange(tenant string, p *proposed) (*command.PersonChange,
 		ReplacesFace:     p.changes().ReplacesFace(),
 		EarlierHolders:   p.holders,
 		MatchingSubjects: p.matching,
+		Strangers:        p.strangers,
 	}, nil
 }
 

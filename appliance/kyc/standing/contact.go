@@ -53,6 +53,9 @@ func (c contact) key() string {
 	if c.isApproval() {
 		return fmt.Sprintf("contact/%s/%d", c.Subject, c.of.endedNs)
 	}
+	if c.Outcome == "" { // its expiry is no decision
+		return "contact/" + c.Id
+	}
 	return fmt.Sprintf("contact/%s/%s/%d", c.Id, c.Outcome, c.FinishedNs)
 }
 
@@ -65,7 +68,8 @@ func (r *Assessment) contacts() (all []contact) {
 
 		for _, x := range p.Sessions {
 			c := contact{Session: x, of: p}
-			if isOwn {
+			// Whoever is recognised without a reference does not meet what others have tried under the customer's.
+			if i == 0 || (isOwn && (c.isApproval() || state.IsMonitoring(x) || a.Session.State == state.InReview)) {
 				c.ways = append(c.ways, ByReference)
 			}
 			isToldApart := isLookAlike && !isOwn && !state.IsStranger(x) // the answer was about the customer's face
@@ -122,11 +126,11 @@ func (r *Assessment) hasDisplacedContact(c contact) bool {
 
 // isHarmless is the whole list of what lets the rules approve in spite of a contact.
 func (s *Service) isHarmless(ctx context.Context, r *Assessment, c contact) (bool, error) {
-	switch {
+	switch isError, err := s.isDismissedError(c); {
+	case isError || err != nil:
+		return isError, err
 	case c.Imported != nil && !state.IsImported(c.Session): // it is undone
 		return true, nil
-	case slices.Contains(c.of.dismissed, c.Id) && (!c.isApproval() || state.IsApplication(c.Session)):
-		return s.isStillDismissed(c)
 	case c.isApproval() && state.ImportedStatus(c.Session) == "":
 		isCustomer, err := s.isThisCustomer(r, c)
 		return isCustomer && !c.isFormer(), err
@@ -136,21 +140,30 @@ func (s *Service) isHarmless(ctx context.Context, r *Assessment, c contact) (boo
 	return s.isOwnHarmlessAttempt(ctx, r, c)
 }
 
-// isStillDismissed reports whether staff have held nothing against a contact since they called its finding an error.
-func (s *Service) isStillDismissed(c contact) (bool, error) {
+// isDismissedError reports whether staff have called a contact's finding an error, and have held nothing against it since. An import
+// that is undone or corrected also ends the suspicions that it has caused, but nobody has looked at those sessions.
+func (s *Service) isDismissedError(c contact) (bool, error) {
+	isArchived := state.IsApplication(c.Session)
+	if !slices.Contains(c.of.dismissed, c.Id) || (c.isApproval() && !isArchived) {
+		return false, nil
+	}
+
 	var dismissedNs int64
 	err := s.Store.State.View(func(v *state.View) error {
 		f, err := v.Finding(c.Session)
 		for _, step := range f.GetDismissals() {
-			dismissedNs = max(dismissedNs, step.AtNs)
+			if len(step.Note) > 0 || isArchived {
+				dismissedNs = max(dismissedNs, step.AtNs)
+			}
 		}
 		return err
 	})
-	if err != nil {
+	if err != nil || (dismissedNs == 0 && !isArchived) {
 		return false, err
 	}
 	row, err := s.caseOf(c.Session)
-	return !slices.ContainsFunc(row.GetSteps(), func(step *command.Step) bool { return step.AtNs > dismissedNs && isAgainst(step) }), err
+	isLater := func(step *command.Step) bool { return step.AtNs > dismissedNs && isAgainst(step) }
+	return !slices.ContainsFunc(state.StepsSinceApproval(c.Session, row), isLater), err
 }
 
 // isThisCustomer reports whether an approval is the applicant's own. The record's table says what may differ from it. Without
@@ -186,6 +199,8 @@ func objectionToContact(c contact) Objection {
 		o.Text = "an approval with this " + shared + " was taken back"
 	case c.State == state.Rejected:
 		o.Text = "a session with this " + shared + " was rejected"
+	case c.Outcome == "":
+		o.Text = "an unfinished session with this " + shared + " may show another person"
 	default:
 		o.Text = "a session with this " + shared + " is in review"
 	}

@@ -135,16 +135,20 @@ func (s *Service) release(ctx context.Context, p *Standing) error {
 	return failed
 }
 
-// wasReached reports whether only follow-ups have given a session's case c, which may be nil, the reason of a shared finding or face.
+// wasReached reports whether only follow-ups or imports have given a session's case c, which may be nil, the reason of a shared finding
+// or face.
 func wasReached(x *command.Session, c *command.Case) bool {
 	if !slices.ContainsFunc(c.GetReasons(), state.IsReachedReason) || c.Disputed {
 		return false
 	}
+	return state.IsMonitoring(x) || !wasHeldByPeople(x, c)
+}
 
-	hasOtherCause := func(step *command.Step) bool {
+// wasHeldByPeople reports whether a request, and no follow-up, has given a case such a reason. For a row, that is its import.
+func wasHeldByPeople(x *command.Session, c *command.Case) bool {
+	return slices.ContainsFunc(state.StepsSinceApproval(x, c), func(step *command.Step) bool {
 		return step.Reason == state.StepReasonFinding && step.By.GetType() != "node"
-	}
-	return !slices.ContainsFunc(state.StepsSinceApproval(x, c), hasOtherCause)
+	})
 }
 
 func (s *Service) releaseSession(ctx context.Context, x *command.Session) error {
@@ -158,9 +162,13 @@ func (s *Service) releaseSession(ctx context.Context, x *command.Session) error 
 	}
 
 	isAboutFace := slices.Contains(c.GetReasons(), state.ReasonSameFace) // an open alert is enough for that in an import
+	isOfImport := wasHeldByPeople(x, c)
 	holds := func(o Objection) bool {
 		if o.Finding == nil {
 			return o.need().TakesTwo()
+		}
+		if isOfImport && !o.Finding.IsPassedOn() { // a row gets a case for any finding
+			return true
 		}
 		return (o.Finding.Confirmed && !o.Victim) || (isAboutFace && o.Reason == state.ReasonSameFace)
 	}

@@ -63,9 +63,10 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 		if err != nil {
 			return err
 		}
-		if d != person.SameIdentity {
+		key := "duplicate/" + other.Subject
+		if d != person.SameIdentity && !r.isWeighed(key) { // a contact that has changed since keeps its own objection
 			o := Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"}
-			o.keys = []string{"duplicate/" + other.Subject} // so that it voids a vote which was cast before
+			o.keys = []string{key} // so that it voids a vote which was cast before
 			if i := slices.IndexFunc(r.Objections, func(was Objection) bool { return was.isOnlyContact() && was.Session == other.Id }); i >= 0 {
 				o.contacts = r.Objections[i].contacts
 				r.Objections = slices.Delete(r.Objections, i, i+1)

@@ -153,20 +153,22 @@ func (p *Standing) addFraud(v *state.View) error {
 	return nil
 }
 
-// isOfStranger reports whether a suspicion concerns somebody who came under the reference of an earlier customer, or whom
+// isOfStranger reports whether a suspicion concerns somebody else who came under the customer's reference, or whom
 // the customer has displaced, or who has an impostor's record because their face is not the customer's.
 func (p *Standing) isOfStranger(f *Finding) bool {
 	if p.Record.HasDisplaced(f.Source) || (f.KeptIn != "" && p.faceOnFile() != nil) {
 		return true
 	}
 
-	var isKnown, hasFace bool
+	var isKnown, wasCompared bool
 	for _, x := range p.OnFile {
 		if x.Id < f.Source {
-			isKnown, hasFace = true, hasFace || state.GivesFace(x)
+			isKnown = true
+			wasCompared = wasCompared || state.GivesFace(x) || !state.IsMonitoring(x)
 		}
 	}
-	return isKnown && (state.IsStranger(f.session) || f.isReplay() || !hasFace && f.session.Marks.GetOtherIdentity())
+	isOtherIdentity := !wasCompared && f.session.Marks.GetOtherIdentity() && !state.IsOnFile(f.session)
+	return (len(p.OnFile) > 0 && state.IsStranger(f.session)) || (isKnown && (f.isReplay() || isOtherIdentity))
 }
 
 func (p *Standing) addBlocked(v *state.View, u *command.Subject) error {

@@ -61,6 +61,19 @@ func (s *Service) showsStranger(ctx context.Context, r *Assessment) (bool, error
 	return p.Similarity == person.Different, err
 }
 
+// differsFromPortrait reports whether the selfie of a session clearly differs from the portrait of a document check that has no face yet.
+func (s *Service) differsFromPortrait(ctx context.Context, a *Applicant, x *command.Session) (bool, error) {
+	if a.Face != nil || a.Session.Kind != state.KindDocument {
+		return false, nil
+	}
+	portrait, err := s.portraitOf(ctx, a.Session)
+	if err != nil {
+		return false, err
+	}
+	k, err := s.compare(ctx, &Applicant{Session: a.Session, Face: portrait}, x, fromTemplate)
+	return similarityOf(k) == person.Different, err
+}
+
 // compareWithUnproven compares the applicant with the last selfie that came with a wallet. That proves nobody, but two faces cannot
 // both be the customer's.
 func (s *Service) compareWithUnproven(ctx context.Context, a *Applicant, record person.Record, p *person.Proposal) error {
@@ -116,6 +129,29 @@ func (s *Service) findRival(ctx context.Context, r *Assessment, a *Applicant, re
 		}
 	}
 	return "", nil
+}
+
+// findStrangers returns the applications under the reference of a case that clearly show another person, if no face is on file with
+// which the rules could have compared them. The rules approve nobody beside such an application.
+func (s *Service) findStrangers(ctx context.Context, r *Assessment, a *Applicant, record person.Record) (strangers []string, _ error) {
+	if len(record.Faces()) > 0 || a.Session.State != state.InReview || r.applicant.isUnbound() {
+		return nil, nil
+	}
+
+	for _, x := range r.own[0].Sessions {
+		isDecided := x.Marks != nil && !state.IsMonitoring(x) && !state.IsReauthentication(x)
+		if !isDecided || x.Id == a.Session.Id || state.IsOnFile(x) || state.IsStranger(x) || len(strangers) == state.MaxHeld {
+			continue
+		}
+		k, err := s.compareIfReadable(ctx, a, x, fromTemplate|fromPictures)
+		if err != nil {
+			return nil, err
+		}
+		if similarityOf(k) == person.Different {
+			strangers = append(strangers, x.Id)
+		}
+	}
+	return strangers, nil
 }
 
 // findHolders compares the applicant with the other people who are on file with a document that is new to the applicant's record.

@@ -84,7 +84,9 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
 	// Without a face on file, whoever is not the holder of the customer's document is not the customer either.
 	isStolen := c.passed(ruleset.SameIdentity) && c.failed(ruleset.PossibleFace) && !c.passed(ruleset.SameFace)
-	hasOtherPortrait := c.isStrangersDocument || (c.otherPortrait && c.showsHolder())
+	// A poor selfie of the customer may differ from their portrait too, so something else must agree.
+	isBorneOut := c.showsHolder() || c.failed(ruleset.PossibleFace) || m.OtherIdentity
+	hasOtherPortrait := c.isStrangersDocument || (c.otherPortrait && isBorneOut)
 	m.OtherFace = m.OtherFace || isStolen || hasOtherPortrait
 	return m
 }

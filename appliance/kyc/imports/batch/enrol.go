@@ -110,6 +110,9 @@ func (e *enrolment) addRow(ctx context.Context, c *Row, always bool) (*keys.Subj
 	}
 	alerts, err := e.s.screening.SealNewAlerts(e.caller, u, subject.Id, c.record.Id, c.result)
 	isNeeded := always || c.change != unchanged || len(alerts) > 0 || c.earlier.addsReference
+	if err == nil && !isNeeded {
+		isNeeded, err = state.Read(e.s.store.State, func(v *state.View) (bool, error) { return v.AwaitsFile(c.record), nil })
+	}
 	if err != nil || !isNeeded {
 		return u, err
 	}
