@@ -224,12 +224,19 @@ func (a *applier) rejectFollower(session string, leader *command.Case, p *comman
 }
 
 // awaitFollowUp keeps a customer's other approvals in review if a rejection has marked a face, until a follow-up has compared it with
-// theirs. Otherwise the bank would hear that a fraudster is approved, if only for a moment.
+// theirs. Otherwise the bank would hear that a fraudster is approved, if only for a moment. The same holds if another's finding has
+// reached the rejected approval, and its face stays on file.
 func (a *applier) awaitFollowUp(rejected caseRow, sessions []string) error {
 	s, err1 := db.Load[command.Session](a, table.Sessions, table.Key(rejected.Tenant, rejected.Session))
 	f, err2 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(rejected.session))
-	if err := errors.Join(err1, err2); err != nil || !MarksImpostor(s, f) {
+	if err := errors.Join(err1, err2); err != nil {
 		return err
+	}
+	keepsReachedFace := len(sessions) > 0 && IsOnFile(s) && GivesFace(s) && slices.Contains(rejected.Reasons, ReasonSharedFinding)
+	if keepsReachedFace {
+		a.requestFollowUp(s.Tenant, s.Subject)
+	} else if !MarksImpostor(s, f) {
+		return nil
 	}
 
 	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Desk: QueueCompliance}

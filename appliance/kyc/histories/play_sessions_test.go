@@ -161,11 +161,15 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	s.visit.answers = append(slices.Clip(s.visit.answers), answer{by.Client, d.EarlierHolder, s.visit.typed})
 	w.observe()
 	w.checkVote(s.visit, by, s.words["APPROVAL"], c.State == state.CaseDecided)
-	if c.State != state.CaseDecided {
+	votes := state.Votes(c.Case)
+	switch isPassedOn := d.Outcome == state.Approved && s.visit.inCase && s.visit.decidedIn != of; {
+	case isPassedOn: // the customer's case goes on with the next approval that is in doubt
+		votes = w.lastVotes(s.visit)
+	case c.State != state.CaseDecided:
 		return nil
 	}
 
-	verdict := w.verdictOf(s.visit, d, state.Votes(c.Case))
+	verdict := w.verdictOf(s.visit, d, votes)
 	if s.visit.person != s.visit.before.person && s.visit.person == s.visit.subject {
 		defer w.separated(s.visit)
 	}
@@ -175,6 +179,16 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		w.rejectedByStaff(s.visit, verdict)
 	}
 	return nil
+}
+
+// lastVotes returns the votes that have last decided a session, although it is in review again.
+func (w *world) lastVotes(v *visit) []*command.Step {
+	c, err := state.Read(w.bank.Cluster.Store.State, func(view *state.View) (*command.Case, error) { return view.Case(kyctest.Bank, v.id) })
+	require.NoError(w.t, err, "reading the case of %s", v)
+	for len(c.Steps) > 0 && len(state.Votes(c)) == 0 {
+		c.Steps = c.Steps[:len(c.Steps)-1]
+	}
+	return state.Votes(c)
 }
 
 // verdictOf sums up the votes that have the outcome of the last one.
