@@ -75,7 +75,7 @@ func (m *model) isOwnAttempt(v, o *visit) truth {
 
 	isRefusedAsExpired := o.state == state.Rejected && o.hasFault("expired") && len(o.reasons) == 1 && o.typed.name == ""
 	mayBeInnocent := o.hasFault("expired", "blurred", "dim", "doubtful", "signed", "registered") || m.days >= validDays ||
-		o.has("screening.not_searched", "screening.awaits_list", "duplicate.face")
+		o.has("screening.not_searched", "screening.awaits_list", "duplicate.face", "presence.not_vouched")
 	return min(not(min(is(showsOther), m.hasPictures(o))), between(isRefusedAsExpired && m.days-o.day < applicantDays, mayBeInnocent))
 }
 
