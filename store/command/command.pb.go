@@ -3502,6 +3502,7 @@ type Return struct {
 	Retakes        map[string]string      `protobuf:"bytes,5,rep,name=retakes,proto3" json:"retakes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // why another picture is needed, by slot, where the session has retakes
 	ComputeMs      uint64                 `protobuf:"varint,87,opt,name=compute_ms,json=computeMs,proto3" json:"compute_ms,omitempty"`
 	CloneSuspected bool                   `protobuf:"varint,88,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"` // the chip gave a wrong response
+	Template       *Template              `protobuf:"bytes,89,opt,name=template,proto3" json:"template,omitempty"`                                    // of the selfie, if it has a face
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3583,6 +3584,13 @@ func (x *Return) GetCloneSuspected() bool {
 		return x.CloneSuspected
 	}
 	return false
+}
+
+func (x *Return) GetTemplate() *Template {
+	if x != nil {
+		return x.Template
+	}
+	return nil
 }
 
 type Fail struct {
@@ -13673,6 +13681,7 @@ type Template struct {
 	UntilNs       int64                  `protobuf:"varint,6,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`       // of an applicant: when it is deleted; set by the state
 	Second        *Embedding             `protobuf:"bytes,7,opt,name=second,proto3" json:"second,omitempty"`                         // the same face by the other pack of a model migration
 	NoPicture     uint64                 `protobuf:"varint,8,opt,name=no_picture,json=noPicture,proto3" json:"no_picture,omitempty"` // id of the migration that found no picture to recompute it from; set by the state
+	Shown         []byte                 `protobuf:"bytes,9,opt,name=shown,proto3" json:"shown,omitempty"`                           // of an undecided attempt: JSON, sealed: the identity that its document has, if that was read for certain
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13761,6 +13770,13 @@ func (x *Template) GetNoPicture() uint64 {
 		return x.NoPicture
 	}
 	return 0
+}
+
+func (x *Template) GetShown() []byte {
+	if x != nil {
+		return x.Shown
+	}
+	return nil
 }
 
 // RecomputeTemplates holds the outcome for every waiting face of a range of enrolment numbers.
@@ -23304,7 +23320,7 @@ const file_command_proto_rawDesc = "" +
 	"\tsuspicion\x18\x86\x02 \x01(\v2\x1a.gatehouse.command.FindingR\tsuspicion\x128\n" +
 	"\x06change\x18\xca\x02 \x01(\v2\x1f.gatehouse.command.PersonChangeR\x06change\"&\n" +
 	"\bScreened\x12\x1a\n" +
-	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
+	"\bversions\x18\x01 \x03(\tR\bversions\"\xe7\x02\n" +
 	"\x06Return\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -23313,7 +23329,8 @@ const file_command_proto_rawDesc = "" +
 	"\aretakes\x18\x05 \x03(\v2&.gatehouse.command.Return.RetakesEntryR\aretakes\x12\x1d\n" +
 	"\n" +
 	"compute_ms\x18W \x01(\x04R\tcomputeMs\x12'\n" +
-	"\x0fclone_suspected\x18X \x01(\bR\x0ecloneSuspected\x1a:\n" +
+	"\x0fclone_suspected\x18X \x01(\bR\x0ecloneSuspected\x127\n" +
+	"\btemplate\x18Y \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x1a:\n" +
 	"\fRetakesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
@@ -24195,7 +24212,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\fR\asummary\x12\x16\n" +
 	"\x06detail\x18\x03 \x01(\fR\x06detail\x12\x14\n" +
-	"\x05rules\x18\x04 \x01(\tR\x05rules\"\xfa\x01\n" +
+	"\x05rules\x18\x04 \x01(\tR\x05rules\"\x90\x02\n" +
 	"\bTemplate\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x16\n" +
@@ -24205,7 +24222,8 @@ const file_command_proto_rawDesc = "" +
 	"\buntil_ns\x18\x06 \x01(\x03R\auntilNs\x124\n" +
 	"\x06second\x18\a \x01(\v2\x1c.gatehouse.command.EmbeddingR\x06second\x12\x1d\n" +
 	"\n" +
-	"no_picture\x18\b \x01(\x04R\tnoPicture\"\x93\x01\n" +
+	"no_picture\x18\b \x01(\x04R\tnoPicture\x12\x14\n" +
+	"\x05shown\x18\t \x01(\fR\x05shown\"\x93\x01\n" +
 	"\x12RecomputeTemplates\x12\x1c\n" +
 	"\tmigration\x18\x01 \x01(\x04R\tmigration\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x14\n" +
@@ -25638,254 +25656,255 @@ var file_command_proto_depIdxs = []int32{
 	274, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
 	279, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
 	290, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	204, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	127, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	275, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	279, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	128, // 50: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
-	41,  // 51: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	210, // 52: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	125, // 53: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	291, // 54: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	60,  // 55: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	54,  // 56: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	54,  // 57: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	260, // 58: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
-	55,  // 59: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	58,  // 60: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	64,  // 61: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	196, // 62: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	163, // 63: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	179, // 64: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	199, // 65: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	200, // 66: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	200, // 67: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	76,  // 68: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
-	77,  // 69: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
-	81,  // 70: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	201, // 71: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	202, // 72: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	203, // 73: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	204, // 74: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	205, // 75: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	93,  // 76: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	214, // 77: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	215, // 78: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	98,  // 79: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	216, // 80: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	251, // 81: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	261, // 82: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	106, // 83: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	163, // 84: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 85: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 86: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	107, // 87: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	120, // 88: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	115, // 89: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 90: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 91: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	117, // 92: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	117, // 93: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	117, // 94: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 95: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 96: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	269, // 97: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	163, // 98: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	265, // 99: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 100: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	125, // 101: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	271, // 102: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	267, // 103: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	267, // 104: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	210, // 105: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	134, // 106: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	135, // 107: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	134, // 108: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	267, // 109: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	41,  // 110: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	210, // 111: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	139, // 112: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	41,  // 113: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	210, // 114: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	163, // 115: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	267, // 116: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	260, // 117: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 118: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	260, // 119: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	3,   // 120: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	140, // 121: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	138, // 122: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	144, // 123: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	177, // 124: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	179, // 125: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	275, // 126: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	285, // 127: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	272, // 128: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	144, // 129: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	165, // 130: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	148, // 131: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	154, // 132: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	158, // 133: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	197, // 134: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 135: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	107, // 136: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	253, // 137: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	120, // 138: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	115, // 139: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	118, // 140: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	119, // 141: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	219, // 142: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	162, // 143: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	106, // 144: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	106, // 145: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	106, // 146: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	35,  // 147: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 148: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 149: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	162, // 150: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	162, // 151: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	164, // 152: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 153: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	166, // 154: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	167, // 155: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	168, // 156: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	177, // 157: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	168, // 158: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	177, // 159: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	169, // 160: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 161: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	272, // 162: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	273, // 163: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	174, // 164: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	143, // 165: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 166: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	185, // 167: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	181, // 168: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	185, // 169: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	184, // 170: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	184, // 171: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	186, // 172: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	186, // 173: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 174: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	186, // 175: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	186, // 176: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	189, // 177: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	190, // 178: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	193, // 179: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	193, // 180: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	193, // 181: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	177, // 182: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 183: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	204, // 184: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	207, // 185: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	205, // 186: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	210, // 187: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 188: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	212, // 189: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	177, // 190: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	212, // 191: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 192: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	204, // 193: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	162, // 194: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	220, // 195: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	219, // 196: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	161, // 197: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	220, // 198: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	224, // 199: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	224, // 200: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	223, // 201: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	229, // 202: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	239, // 203: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	160, // 204: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	161, // 205: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	214, // 206: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	100, // 207: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	242, // 208: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	249, // 209: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	250, // 210: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	239, // 211: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	238, // 212: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 213: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 214: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	240, // 215: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	242, // 216: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	242, // 217: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	242, // 218: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 219: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 220: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	246, // 221: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	244, // 222: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	242, // 223: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 224: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 225: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	249, // 226: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 227: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 228: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	206, // 229: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	252, // 230: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	207, // 231: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 232: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 233: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	260, // 234: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	257, // 235: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	256, // 236: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 237: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 238: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	260, // 239: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
-	242, // 240: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
-	244, // 241: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
-	189, // 242: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
-	238, // 243: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
-	115, // 244: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
-	55,  // 245: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
-	260, // 246: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
-	3,   // 247: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	269, // 248: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	269, // 249: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	269, // 250: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	266, // 251: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	265, // 252: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	260, // 253: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	264, // 254: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	266, // 255: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	210, // 256: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	270, // 257: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 258: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 259: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	265, // 260: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 261: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	260, // 262: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	212, // 263: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	272, // 264: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	273, // 265: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	274, // 266: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	125, // 267: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	267, // 268: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	278, // 269: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	278, // 270: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	281, // 271: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	275, // 272: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	278, // 273: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	276, // 274: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	179, // 275: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	210, // 276: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	275, // 277: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	286, // 278: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	139, // 279: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	179, // 280: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	177, // 281: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	292, // 282: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	292, // 283: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	292, // 284: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	292, // 285: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	293, // 286: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 287: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	288, // [288:288] is the sub-list for method output_type
-	288, // [288:288] is the sub-list for method input_type
-	287, // [287:288] is the sub-list for extension type_name
-	282, // [282:287] is the sub-list for extension extendee
-	0,   // [0:282] is the sub-list for field type_name
+	179, // 45: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
+	41,  // 46: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	204, // 47: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	127, // 48: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	275, // 49: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	279, // 50: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	128, // 51: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
+	41,  // 52: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	210, // 53: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	125, // 54: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	291, // 55: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	60,  // 56: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	54,  // 57: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	54,  // 58: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	260, // 59: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	55,  // 60: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	58,  // 61: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	64,  // 62: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
+	196, // 63: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	163, // 64: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	179, // 65: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	199, // 66: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	200, // 67: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	200, // 68: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	76,  // 69: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
+	77,  // 70: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
+	81,  // 71: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	201, // 72: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	202, // 73: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	203, // 74: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	204, // 75: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	205, // 76: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	93,  // 77: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	214, // 78: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	215, // 79: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	98,  // 80: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	216, // 81: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	251, // 82: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	261, // 83: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	106, // 84: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	163, // 85: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 86: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 87: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	107, // 88: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	120, // 89: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	115, // 90: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 91: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 92: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	117, // 93: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	117, // 94: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	117, // 95: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 96: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 97: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	269, // 98: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	163, // 99: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	265, // 100: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 101: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	125, // 102: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	271, // 103: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	267, // 104: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	267, // 105: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	210, // 106: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	134, // 107: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	135, // 108: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	134, // 109: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	267, // 110: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	41,  // 111: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	210, // 112: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	139, // 113: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	41,  // 114: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	210, // 115: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	163, // 116: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	267, // 117: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	260, // 118: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 119: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	260, // 120: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	3,   // 121: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	140, // 122: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	138, // 123: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	144, // 124: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	177, // 125: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	179, // 126: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	275, // 127: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	285, // 128: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	272, // 129: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	144, // 130: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	165, // 131: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	148, // 132: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	154, // 133: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	158, // 134: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	197, // 135: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 136: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	107, // 137: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	253, // 138: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	120, // 139: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	115, // 140: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	118, // 141: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	119, // 142: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	219, // 143: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	162, // 144: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	106, // 145: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	106, // 146: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	106, // 147: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 148: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 149: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 150: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	162, // 151: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	162, // 152: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	164, // 153: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 154: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	166, // 155: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	167, // 156: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	168, // 157: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	177, // 158: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	168, // 159: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	177, // 160: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	169, // 161: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 162: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	272, // 163: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	273, // 164: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	174, // 165: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	143, // 166: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 167: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	185, // 168: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	181, // 169: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	185, // 170: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	184, // 171: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	184, // 172: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	186, // 173: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	186, // 174: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 175: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	186, // 176: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	186, // 177: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	189, // 178: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	190, // 179: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	193, // 180: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	193, // 181: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	193, // 182: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	177, // 183: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 184: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	204, // 185: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	207, // 186: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	205, // 187: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	210, // 188: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 189: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	212, // 190: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	177, // 191: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	212, // 192: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 193: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	204, // 194: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	162, // 195: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	220, // 196: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	219, // 197: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	161, // 198: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	220, // 199: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	224, // 200: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	224, // 201: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	223, // 202: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	229, // 203: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	239, // 204: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	160, // 205: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	161, // 206: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	214, // 207: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	100, // 208: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	242, // 209: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	249, // 210: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	250, // 211: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	239, // 212: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	238, // 213: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 214: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 215: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	240, // 216: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	242, // 217: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	242, // 218: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	242, // 219: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 220: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 221: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	246, // 222: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	244, // 223: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	242, // 224: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 225: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 226: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	249, // 227: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 228: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 229: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	206, // 230: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	252, // 231: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	207, // 232: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 233: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 234: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	260, // 235: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	257, // 236: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	256, // 237: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 238: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 239: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	260, // 240: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	242, // 241: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	244, // 242: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	189, // 243: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	238, // 244: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	115, // 245: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	55,  // 246: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	260, // 247: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
+	3,   // 248: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	269, // 249: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	269, // 250: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	269, // 251: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	266, // 252: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	265, // 253: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	260, // 254: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	264, // 255: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	266, // 256: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	210, // 257: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	270, // 258: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 259: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 260: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	265, // 261: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 262: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	260, // 263: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	212, // 264: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	272, // 265: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	273, // 266: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	274, // 267: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	125, // 268: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	267, // 269: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	278, // 270: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	278, // 271: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	281, // 272: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	275, // 273: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	278, // 274: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	276, // 275: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	179, // 276: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	210, // 277: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	275, // 278: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	286, // 279: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	139, // 280: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	179, // 281: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	177, // 282: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	292, // 283: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	292, // 284: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	292, // 285: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	292, // 286: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	293, // 287: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 288: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	289, // [289:289] is the sub-list for method output_type
+	289, // [289:289] is the sub-list for method input_type
+	288, // [288:289] is the sub-list for extension type_name
+	283, // [283:288] is the sub-list for extension extendee
+	0,   // [0:283] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

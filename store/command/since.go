@@ -33,6 +33,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"FollowUp.blocked":             9,
 	"Imported.in_file":             9,
 	"PersonChange.strangers":       9,
+	"Return.template":              9,
+	"Template.shown":               9,
 	"Session.last_attempt":         9,
 	"Step.replayed":                9,
 	"Client.may_vouch":             9,

@@ -115,7 +115,7 @@ func (c *checker) checkSessions(tenant string) error {
 			{has&created != 0, "the audit log has no creation event for the session"},
 			{!isDecided || has&decided != 0, "the audit log has no decision for the session"},
 			{isDecided == row(table.Results, table.Key(tenant, s.Id)), "the session has a result and no decision, or a decision and no result"},
-			{isDecided || IsMonitoring(s) || !row(table.Templates, table.Key(tenant, s.Id)), "the session has a template and no decision"},
+			{isDecided || IsMonitoring(s) || hasAttemptsFace(c, s) || !row(table.Templates, k), "the session has a template and no decision"},
 			{!IsMonitoring(s) || s.State == Erased || (s.State != Approved && (row(table.Identities, k) || IsAccountReport(s))),
 				"the monitoring record is approved or has no identity"},
 			{s.State != InReview || row(table.Cases, table.Key(tenant, s.Id)) || !isBackfillDone(c, table.MetaCasesMigrated),

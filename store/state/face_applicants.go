@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -60,6 +61,37 @@ func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, un
 	}
 	a.Put(table.Deadlines, faceDeadlineKey(tenant, t), nil)
 	return a.Store(table.Applicants, table.Key(tenant, table.Uint64Key(t.Enrolled)), newEnrolment(FaceListApplicants, subject, t))
+}
+
+// sinceEnrolledAttempts is the version from which a session that is returned for a retake has its face among the applicants.
+const sinceEnrolledAttempts = 9
+
+// enrolAttempt keeps the face of an undecided session, which may be nil, as long as the pictures of an abandoned one. Otherwise
+// nobody would notice that it returns under another name and reference.
+func (a *applier) enrolAttempt(s *command.Session, t *command.Template) error {
+	if t == nil || rule.IsLegacy(a, sinceEnrolledAttempts) {
+		return nil
+	}
+	if !isValidTemplate(t, s.Id) || s.Outcome != "" {
+		return rule.Refuse(Malformed)
+	}
+	if err := cmp.Or(a.CheckTemplateModels(t), a.forgetAttempt(s)); err != nil {
+		return err
+	}
+	return a.enrolApplicant(s.Tenant, s.Subject, t, s.ExpiresNs+int64(EvidenceAfterExpiry), 0)
+}
+
+// hasAttemptsFace reports whether enrolAttempt may have kept the face of an undecided session.
+func hasAttemptsFace(r db.Reader, s *command.Session) bool {
+	return !rule.IsLegacy(r, sinceEnrolledAttempts) && s.Attempt > 0 && s.State != Erased
+}
+
+// forgetAttempt deletes the face that enrolAttempt has kept, because newer pictures have come.
+func (a *applier) forgetAttempt(s *command.Session) error {
+	if s.Outcome != "" || rule.IsLegacy(a, sinceEnrolledAttempts) || a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil {
+		return nil
+	}
+	return a.unenrolFace(s.Tenant, s.Id)
 }
 
 // isApplicantNumberUsed reports whether this entry has, or has removed, an n-th applicant. Only a restore meets a number that its

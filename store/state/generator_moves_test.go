@@ -230,8 +230,13 @@ func (g *generator) sessionStep() {
 	case s.State != state.Submitted || g.oneIn(2):
 		g.proceed(s)
 	default:
-		g.stepAbout(s, oneOf(g, g.retry(s.Id, s.Attempt), g.back(s.Id, s.Attempt, oneOf(g, "selfie", "document_back")),
-			g.fail(s.Id, s.Attempt), g.reassign(s.Id, s.Attempt, "nod_b")))
+		back := g.back(s.Id, s.Attempt, oneOf(g, "selfie", "document_back"))
+		if s.Outcome == "" && s.Attempt%2 == 1 {
+			p := decoded[command.Return](g.t, back)
+			p.Template = g.templateOf(s.Id)
+			back = g.with(back, p, s.Id, s.Subject)
+		}
+		g.stepAbout(s, oneOf(g, g.retry(s.Id, s.Attempt), back, g.fail(s.Id, s.Attempt), g.reassign(s.Id, s.Attempt, "nod_b")))
 	}
 }
 

@@ -84,6 +84,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 			a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 		}
 	}
+	if err := a.forgetAttempt(s); err != nil {
+		return err
+	}
 	why := ""
 	if again {
 		if !hasWaited {
@@ -199,6 +202,9 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+s.TtlNs)
 	a.Del(table.Jobs, table.Key(a.Tenant, s.Id))
 	a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	if err := a.enrolAttempt(s, p.Template); err != nil {
+		return err
+	}
 	return a.saveAndNotify(s)
 }
 

@@ -2,13 +2,16 @@ package standing
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine/document"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -47,6 +50,10 @@ func (s *Service) isOwnUnfinishedAttempt(ctx context.Context, r *Assessment, c c
 		return err == nil, err
 	}
 
+	if !c.shares(ByReference) { // it has this face
+		return s.hasShownSameIdentity(r, c)
+	}
+
 	// A vote has no reading, so the case shows each document that may have given its reason.
 	if slices.Contains(a.Session.Reasons, ReasonContact) && state.HasUndecidedDocument(c.Session) {
 		return false, nil
@@ -67,6 +74,48 @@ func (s *Service) isOwnUnfinishedAttempt(ctx context.Context, r *Assessment, c c
 		}
 	}
 	return s.hasNoOtherFace(ctx, r, c)
+}
+
+// shownDocument is what the template of an undecided attempt keeps of its document.
+type shownDocument struct {
+	Number     string            `json:"number"`
+	Identities []person.Identity `json:"identities"`
+}
+
+// NoteShown adds to the template of an undecided attempt, which may be nil, whose document it has come with.
+func NoteShown(u *keys.Subject, t *command.Template, d *document.Document) (err error) {
+	if read := CertainIdentity(d); t != nil && read != nil {
+		t.Shown, err = records.SealJSON(u, shownPlace(t.Session), shownDocument{read.Number, measurement.IdentityOf(d)})
+	}
+	return err
+}
+
+func shownPlace(session string) keys.FieldLocation {
+	return records.Place("templates", "shown", session)
+}
+
+// hasShownSameIdentity reports whether what NoteShown has kept of a contact, if anything, agrees with the applicant.
+func (s *Service) hasShownSameIdentity(r *Assessment, c contact) (bool, error) {
+	t, err := state.Read(s.Store.State, func(v *state.View) (*command.Template, error) { return v.Template(c.Tenant, c.Id) })
+	if err != nil && !errors.Is(err, state.ErrNotFound) {
+		return false, err
+	}
+	if len(t.GetShown()) == 0 {
+		return true, nil
+	}
+
+	u, err := s.Store.SubjectKey(c.Tenant, c.Subject)
+	if err != nil {
+		return false, err
+	}
+	var shown shownDocument
+	if err := records.OpenJSON(u, shownPlace(c.Id), t.Shown, &shown); err != nil {
+		return false, records.DamagedError(err, "the template of session "+c.Id)
+	}
+	if shown.Number == r.applicant.facts.Document.Number { // as above
+		return true, nil
+	}
+	return s.isApplicantsIdentity(r, shown.Identities)
 }
 
 // hasNoOtherFace reports whether a contact's face, if one is kept, may be the applicant's.

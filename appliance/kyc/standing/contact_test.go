@@ -187,3 +187,29 @@ func TestLateDuplicateVoidsAnEarlierVote(t *testing.T) {
 	approveByTwo(t, b, appealed, "same_person")
 	approveByTwo(t, b, other, "same_person")
 }
+
+func TestAttemptThatWaitsForARetakeIsFoundByItsFace(t *testing.T) {
+	for what, c := range map[string]struct {
+		returnsAs banktest.Person
+		wait      time.Duration
+		reasons   []string
+	}{
+		"as themselves":       {returnsAs: emeka},
+		"with a new passport": {returnsAs: renewed(emeka)},
+		"as another person":   {returnsAs: ingrid.WithFaceOf(emeka), reasons: []string{standing.ReasonContact}},
+		"once it is deleted":  {returnsAs: ingrid.WithFaceOf(emeka), wait: 10 * 24 * time.Hour},
+	} {
+		b := banktest.New(t)
+		first := b.Verify("K-1", emeka.Passport(), emeka.Selfie().With("liveness.doubtful"))
+		require.Equal(t, state.Collecting, first.State, "the first attempt")
+		if c.wait > 0 {
+			b.Abandon(first)
+			b.Pass(c.wait)
+		}
+		assert.Equal(t, c.reasons, b.Onboard("K-2", c.returnsAs).Reasons, "the reasons of a face that returns %s", what)
+	}
+
+	b := banktest.New(t)
+	first := b.Verify("K-1", emeka.Passport(), emeka.Selfie().With("liveness.doubtful"))
+	assert.Equal(t, state.Approved, b.Submit(first, emeka.Selfie()).State, "the attempt itself, with a better selfie")
+}

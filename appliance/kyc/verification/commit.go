@@ -15,11 +15,12 @@ import (
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
 // commit proposes the decision and adds the face to this node's galleries. If some pictures
-// cannot be judged and nothing was found, it asks for new ones instead; then nothing is decided and nobody is enrolled.
+// cannot be judged and nothing was found, it asks for new ones instead, and decides nothing.
 func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 	if v.isResumed, err = p.isResumed(v.session); err != nil {
 		return err
@@ -39,7 +40,7 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 		again[state.SlotFront] = code
 	}
 	if len(again) > 0 && attempts > 0 && !mustDecide {
-		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
+		err = p.returnAttempt(ctx, v, again)
 	} else {
 		err = p.complete(ctx, v)
 	}
@@ -84,11 +85,8 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if came == state.InReview {
 		cmd.Triage = policy.EncodeTriage(r.Triage)
 	}
-	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
-		if cmd.Template, err = faces.SealTemplates(u, row.Id, r.Template, v.probe.Second()); err != nil {
-			return err
-		}
-		cmd.Template.Document = v.document
+	if cmd.Template, err = v.sealTemplate(u); err != nil {
+		return err
 	}
 	if err := p.standing.Apply(ctx, v.assessed, u, &d, cmd); err != nil {
 		return err
@@ -155,6 +153,19 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		p.countFinished(row.Tenant, came)
 	}
 	return err
+}
+
+// sealTemplate returns the face to enrol, or nil.
+func (v *verification) sealTemplate(u *keys.Subject) (*command.Template, error) {
+	if len(v.result.Template.Vector) == 0 || !state.VerifiesPerson(v.session) {
+		return nil, nil
+	}
+	t, err := faces.SealTemplates(u, v.session.Id, v.result.Template, v.probe.Second())
+	if err != nil {
+		return nil, err
+	}
+	t.Document = v.document
+	return t, nil
 }
 
 func toCounterfactual(t *ruleset.Counterfactual) *records.Counterfactual {

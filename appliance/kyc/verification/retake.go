@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -75,19 +76,37 @@ func reasonForOtherDocument(row *command.Session, r *measurement.Result) string 
 	return r.Unaccepted()
 }
 
-// requestRetakes returns the session to the client for new pictures. The session remembers a suspected clone, because the
-// client may replace the chip data too.
-func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration,
-	cloneSuspected bool) error {
-	slots := slices.Sorted(maps.Keys(again))
+// returnAttempt asks for new pictures of a session that is measured. The session remembers a suspected clone, because the
+// client may replace the chip data too, and who has come, because they may return as another person.
+func (p *Pipeline) returnAttempt(ctx context.Context, v *verification, again map[string]string) error {
+	cmd := &command.Return{Retakes: again, ComputeMs: uint64(time.Since(v.started).Milliseconds()), CloneSuspected: v.result.Chip.SuspectsClone()}
+	if row := v.session; row.Outcome == "" && v.caller.Test == "" {
+		u, err := p.store.SubjectKey(row.Tenant, row.Subject)
+		if err != nil {
+			return err
+		}
+		if cmd.Template, err = v.sealTemplate(u); err != nil {
+			return err
+		}
+		if err := standing.NoteShown(u, cmd.Template, v.result.Document); err != nil {
+			return err
+		}
+	}
+	return p.requestRetakes(ctx, v.caller, v.session, cmd)
+}
+
+// requestRetakes completes and proposes a command that returns the session to the client for new pictures.
+func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, cmd *command.Return) error {
+	slots := slices.Sorted(maps.Keys(cmd.Retakes))
 	var events []*command.Event
 	for _, slot := range slots {
-		events = append(events, returnEvent(c, row, slot, again[slot]))
+		events = append(events, returnEvent(c, row, slot, cmd.Retakes[slot]))
 	}
-	first := slots[0]
-	_, err := p.store.Propose(ctx, c, command.Type_RETURN, &command.Return{Session: row.Id, Attempt: row.Attempt,
-		Slot: first, Reason: again[first] + ":" + first, Retakes: again, ComputeMs: uint64(spent.Milliseconds()),
-		CloneSuspected: cloneSuspected}, nil, events...)
+	cmd.Session = row.Id
+	cmd.Attempt = row.Attempt
+	cmd.Slot = slots[0]
+	cmd.Reason = cmd.Retakes[cmd.Slot] + ":" + cmd.Slot
+	_, err := p.store.Propose(ctx, c, command.Type_RETURN, cmd, nil, events...)
 	return err
 }
 
@@ -114,7 +133,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	}
 
 	if row.Retakes && records.TriesLeft(row, slot) > 0 {
-		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0, false))
+		return ignoreStale(p.requestRetakes(ctx, c, row, &command.Return{Retakes: map[string]string{slot: reason}}))
 	}
 	e := returnEvent(c, row, slot, reason)
 	if records.TriesLeft(row, slot) == 0 { // no tries left, so the session fails
