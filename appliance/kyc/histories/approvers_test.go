@@ -163,7 +163,8 @@ func (m *model) rivalRows(v *visit, by verdict) (rows []row) {
 			add("the document of ", o, min(isTheirs, not(isSame), is(!e.isLost)))
 
 			if e.isRow && same(e.document, v.document) {
-				isNews := surelyIf(e.onFile == yes && o.stands && !hasDocument && v.isLegible() && v.typed.name == "")
+				isInRow := e.onFile == yes && same(o.read.number, e.document) // a later file may have another
+				isNews := surelyIf(isInRow && o.stands && !hasDocument && v.isLegible() && v.typed.name == "")
 				rows = append(rows, row{"rule 3", "the number of the imported " + o.name, isNews, onePerson})
 			}
 

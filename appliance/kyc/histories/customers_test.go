@@ -1,12 +1,18 @@
 package histories
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
-// This file has rules 4, 6, 7 and 8: applications are decided alone, and a customer has one status and one case. A cluster that is not
+// This file has rules 4 and 6 to 9: applications are decided alone, and a customer has one status and one case. A cluster that is not
 // finalised only has to be safe.
 
 // checkAlone checks an application that was settled by the decision of another visit's case, or by none.
@@ -92,6 +98,30 @@ func (w *world) checkCustomers() {
 	for _, v := range people(w.visits) {
 		w.checkStatus(v)
 	}
+	for _, v := range w.visits {
+		isKnown := v.reference != "" && v.before.state != "" && v.state != state.Erased
+		if w.isTold && isKnown && v.status != v.before.status && !w.isRestoring {
+			told := w.lastEvent(v.subject)
+			w.expect("rule 9: each change of a status is told", told == cmp.Or(v.status, state.StatusNone), "%s is %q, and its event says %q", v, v.status, told)
+		}
+	}
+}
+
+// coreSystem is the webhook that gets the statuses.
+const coreSystem = "whk_core"
+
+// lastEvent returns the status that the core system has last been told of a subject, or "".
+func (w *world) lastEvent(subject string) (status string) {
+	events, err := state.Read(w.bank.Cluster.Store.State, func(v *state.View) ([]outbox.QueuedWebhookEvent, error) {
+		return v.Outbox(kyctest.Bank, coreSystem, 0, math.MaxInt32)
+	})
+	require.NoError(w.t, err, "reading the events")
+	for _, e := range events {
+		if e.Subject == subject {
+			status = e.State
+		}
+	}
+	return status
 }
 
 func (w *world) checkStatus(v *visit) {

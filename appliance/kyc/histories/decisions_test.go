@@ -169,6 +169,9 @@ func (w *world) approvedByStaff(v *visit, by verdict) {
 func (w *world) approved(v *visit, by verdict) {
 	if by.people > 1 { // they may accept its face anew
 		v.isReplaced = min(v.isReplaced, perhapsIf(w.isAcceptedAsItIs(v)))
+		for _, o := range w.visitsOf(v) { // it is the customer whom two people must approve again
+			o.lostDocument = min(o.lostDocument, maybe)
+		}
 	}
 	if v.isApplication() {
 		w.accept(v, by)
@@ -216,7 +219,7 @@ func (m *model) showsVictim(v *visit) truth {
 	return max(perhapsIf(v.hasFault("dim")), anyOf(m.entries, func(e *entry) truth {
 		isNamed := e.identity.is(v.read) || (v.read.name == "" && m.visit(e.source).person == v.person)
 		isEarlier := len(m.entriesOf(v)) == 0 && e.step < v.submitted && m.visit(e.source).stands
-		return min(m.hasOnFile(e, v.face), surelyIf(isNamed && isEarlier && e.isSelfie && !v.isMixed))
+		return min(m.hasOnFile(e, v.face), surelyIf(isNamed && isEarlier && e.isSelfie && !v.isMixed && v.typed.name == ""))
 	}))
 }
 

@@ -59,6 +59,9 @@ func (w *world) importedRow(v *visit, row identity, people int) {
 	v.stands = !v.isRejected
 	v.touched = w.now
 	w.named(v, row)
+	if v.isReached {
+		w.question(v)
+	}
 }
 
 func (w *world) bring(s step) error {

@@ -107,6 +107,7 @@ func (s *stage) newWorld(line string) *world {
 		story:   []string{line},
 		rules:   rules,
 		version: versions[age],
+		isTold:  versions[age] == command.Version,
 	}
 }
 
@@ -122,6 +123,15 @@ func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	periods := &command.Periods{Pictures: 12, Templates: 60, Results: 60}
 	require.NoError(s, errorOf(b.Retention.Propose(s.Context(), b.Officer, periods)), "proposing retention periods")
 	require.NoError(s, errorOf(b.Retention.Approve(s.Context(), b.SecondOfficer, periods, nil)), "approving them")
+	if version == command.Version {
+		b.Cluster.Do(command.Type_ADD_WEBHOOK, kyctest.Bank, &command.AddWebhook{Webhook: &command.Webhook{
+			Id:      coreSystem,
+			Tenant:  kyctest.Bank,
+			Url:     "https://core.test/statuses",
+			Types:   []string{state.EventStatusChanged},
+			Secrets: []*command.Secret{{Sealed: []byte("sealed")}},
+		}})
+	}
 	s.passDays(b.Cluster, 2) // until they take effect
 	return &emptyBank{b, b.Cluster.Backup()}
 }
@@ -201,6 +211,7 @@ type world struct {
 	story       []string
 	rules       string
 	version     uint32
+	isTold      bool // the core system has a webhook
 	isEnding    bool
 	backup      *backup
 	wasRestored bool
