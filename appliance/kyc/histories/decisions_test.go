@@ -161,6 +161,8 @@ func (w *world) approvedByStaff(v *visit, by verdict) {
 		if reason := by.rejectsEarlier(); reason != "" && !o.isCleared() && o.kind != imported {
 			w.decided = append(w.decided, o)
 			isSure := surelyIf(o.state == state.Rejected && o.before.state != state.Rejected)
+			isAsSaid := isSure != yes || o.lastVote == "" || o.lastVote == reason
+			w.expect("rule 11: an earlier holder is what both voters say", isAsSaid, "%s is rejected as %s", o, o.lastVote)
 			w.rejected(o, verdict{approvers: by.approvers, reasons: []string{reason}}, isSure)
 		}
 	}

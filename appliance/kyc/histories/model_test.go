@@ -117,6 +117,7 @@ type visit struct {
 // observed is what the product says about a visit.
 type observed struct {
 	state, person, relationship, decidedIn, status    string
+	lastVote                                          string // its reason
 	reasons, voters                                   []string
 	inCase, queued, hasAlertCase, isReached, detached bool
 }

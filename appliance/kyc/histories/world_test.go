@@ -328,6 +328,7 @@ func observeSession(view *state.View, row *command.Session) observed {
 		o.queued = c.State == state.CaseOpen
 		for _, vote := range state.Votes(c) {
 			o.voters = append(o.voters, vote.By.GetId())
+			o.lastVote = vote.Reason
 		}
 		o.isReached = o.inCase && (slices.Contains(c.Reasons, "finding.shared") || slices.Contains(c.Reasons, "screening.same_face"))
 		o.hasAlertCase = o.inCase && (slices.Contains(c.Reasons, "screening.hit") || slices.Contains(c.Reasons, "screening.pep"))
