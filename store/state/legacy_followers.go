@@ -27,9 +27,25 @@ func (a *applier) migrateCase(tenant, subject string) error {
 		return err
 	}
 
+	for _, c := range all {
+		if err := a.markAppeal(c); err != nil {
+			return err
+		}
+	}
+
 	defer func(was bool) { a.isQuiet = was }(a.isQuiet)
 	a.isQuiet = false // the bank must hear of an approval that goes to review
 	return a.settleCase(touchedCase{tenant: tenant, subject: subject})
+}
+
+// markAppeal notes that the approval of a session does not stand, if version 8 has reopened its rejection.
+func (a *applier) markAppeal(c *command.Case) error {
+	one, err := loadApproval(a, c.Tenant, c.Session)
+	if err != nil || !HasUndecidedCase(one.Session) || one.Past == nil || one.Past.Rejected || !one.isAppealed() {
+		return err
+	}
+	one.Past.Rejected = true
+	return a.SaveSession(one.Session)
 }
 
 // mayFollow reports whether a case can be decided through another: it is only about hits, and nobody has begun

@@ -118,7 +118,7 @@ func compareIdentity(r Record, p *Proposal) Changes {
 		}
 	}
 
-	switch difference := p.differ(current.Spellings); {
+	switch difference := p.differ(current.withFirstBirth()); {
 	case current.IsLive() && r.hasDocument(p):
 		return nil
 	case difference == OtherIdentity:
@@ -129,6 +129,18 @@ func compareIdentity(r Record, p *Proposal) Changes {
 		return Changes{{Kind: RevokedIdentity, Against: current.Session}}
 	}
 	return nil
+}
+
+// withFirstBirth returns an entry's spellings. Those without a date of birth get the first one, because a row that leaves it out must
+// not make every date agree.
+func (e *Entry) withFirstBirth() []Identity {
+	all := slices.Clone(e.Spellings)
+	for i := range all {
+		if all[i].Birth == "" && len(e.First) > 0 {
+			all[i].Birth = e.First[0].Birth
+		}
+	}
+	return all
 }
 
 // hasDocument reports whether a proposal only shows a document again that was accepted with that identity, and so renames nobody.

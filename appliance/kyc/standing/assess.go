@@ -319,6 +319,11 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 			return differs, err
 		}
 	}
+	if hasDocument && !state.NeedsSelfie(f.session.Kind) && !state.IsMonitoring(f.session) { // its stranger may have become the customer since
+		if k, err := s.compareIfReadable(ctx, a, f.session, fromPictures); similarityOf(k) == person.Same || err != nil {
+			return false, err
+		}
+	}
 	if (isOwn && f.OfStranger) || (hasDocument && f.session.Marks.GetOtherHolder()) {
 		return true, nil
 	}
