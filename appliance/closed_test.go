@@ -158,7 +158,7 @@ func auditedRoutes() (all []access.Route) {
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings",
-			"undoRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
+			"discardList", "undoRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
 			continue // each depends on an earlier action; see TestEveryActIsInTheLog
 		}
 		if r.Audit != "" && !appliancetest.ChangesModels(r) {

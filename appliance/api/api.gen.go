@@ -1705,8 +1705,11 @@ type CapturePins struct {
 
 // CaptureProgress How far the customer has come. Present if the session ever had a capture link
 type CaptureProgress struct {
-	Consented     bool      `json:"consented"`
-	LinkExpiresAt time.Time `json:"link_expires_at"`
+	Consented bool `json:"consented"`
+
+	// DeclinedAt When the customer declined to consent. Absent once they have consented
+	DeclinedAt    *time.Time `json:"declined_at,omitempty"`
+	LinkExpiresAt time.Time  `json:"link_expires_at"`
 
 	// StaffAskedAt Since when the customer has waited for staff
 	StaffAskedAt *time.Time `json:"staff_asked_at,omitempty"`
@@ -6655,6 +6658,9 @@ type ListCasesParams struct {
 	// Mine Only the cases that you have claimed, at every desk unless one is named
 	Mine *bool `form:"mine,omitempty" json:"mine,omitempty"`
 
+	// Waiting In place of the open cases: those that wait for a picture, oldest first. Their sessions say which picture, and why
+	Waiting *bool `form:"waiting,omitempty" json:"waiting,omitempty"`
+
 	// Cursor `next` from the previous page
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 	Limit  *Limit  `form:"limit,omitempty" json:"limit,omitempty"`
@@ -6909,6 +6915,11 @@ type ActivateListParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// DiscardListParams defines parameters for DiscardList.
+type DiscardListParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // GetListEntriesParams defines parameters for GetListEntries.
 type GetListEntriesParams struct {
 	// Cursor `next` from the previous page
@@ -7093,6 +7104,9 @@ type ListSessionsParams struct {
 
 	// Monitored Only the monitoring records of customers from a file, in any state. For reviewers and compliance
 	Monitored *bool `form:"monitored,omitempty" json:"monitored,omitempty"`
+
+	// Waiting Only open sessions that wait for staff: the customer asks for them or has declined, or a reviewer wants a picture
+	Waiting *bool `form:"waiting,omitempty" json:"waiting,omitempty"`
 
 	// Outcome Of the decision
 	Outcome *DecisionOutcome `form:"outcome,omitempty" json:"outcome,omitempty"`
@@ -7534,6 +7548,9 @@ type ImportListMultipartRequestBody = ListForm
 
 // ActivateListJSONRequestBody defines body for ActivateList for application/json ContentType.
 type ActivateListJSONRequestBody = ListChoice
+
+// DiscardListJSONRequestBody defines body for DiscardList for application/json ContentType.
+type DiscardListJSONRequestBody = ListChoice
 
 // AddListEntryJSONRequestBody defines body for AddListEntry for application/json ContentType.
 type AddListEntryJSONRequestBody = ListEntryCells

@@ -173,6 +173,7 @@ paths:
       - {name: state, in: query, schema: {$ref: "#/components/schemas/SessionFilter"}}
       - {name: kind, in: query, schema: {$ref: "#/components/schemas/SessionKind"}}
       - {name: monitored, in: query, description: "Only the monitoring records of customers from a file, in any state. For reviewers and compliance", schema: {type: boolean}}
+      - {name: waiting, in: query, description: "Only open sessions that wait for staff: the customer asks for them or has declined, or a reviewer wants a picture", schema: {type: boolean}}
       - {name: outcome, in: query, description: Of the decision, schema: {$ref: "#/components/schemas/DecisionOutcome"}}
       - {name: created_after, in: query, description: Created at this time or later, schema: {type: string, format: date-time}}
       - {name: created_before, in: query, description: Created before this time, schema: {type: string, format: date-time}}
@@ -1105,6 +1106,7 @@ components:
         link_expires_at: {type: string, format: date-time}
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
+        declined_at: {type: string, format: date-time, description: When the customer declined to consent. Absent once they have consented}
         wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object

@@ -3084,6 +3084,7 @@ paths:
         - {name: state, in: query, schema: {$ref: "#/components/schemas/SessionFilter"}}
         - {name: kind, in: query, schema: {$ref: "#/components/schemas/SessionKind"}}
         - {name: monitored, in: query, description: "Only the monitoring records of customers from a file, in any state. For reviewers and compliance", schema: {type: boolean}}
+        - {name: waiting, in: query, description: "Only open sessions that wait for staff: the customer asks for them or has declined, or a reviewer wants a picture", schema: {type: boolean}}
         - {name: outcome, in: query, description: Of the decision, schema: {$ref: "#/components/schemas/DecisionOutcome"}}
         - {name: created_after, in: query, description: Created at this time or later, schema: {type: string, format: date-time}}
         - {name: created_before, in: query, description: Created before this time, schema: {type: string, format: date-time}}
@@ -4838,6 +4839,7 @@ paths:
         - {name: desk, in: query, description: "Default: review", schema: {$ref: "#/components/schemas/CaseDesk"}}
         - {name: all, in: query, description: "Without `desk`: every desk that you may work at", schema: {type: boolean}}
         - {name: mine, in: query, description: "Only the cases that you have claimed, at every desk unless one is named", schema: {type: boolean}}
+        - {name: waiting, in: query, description: "In place of the open cases: those that wait for a picture, oldest first. Their sessions say which picture, and why", schema: {type: boolean}}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
       responses:
@@ -5640,6 +5642,38 @@ paths:
             example: {version: lst_06gvgboug1o01ev95calsn4n2k}
       responses:
         "200": {description: In force, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/lists/{list}/discard:
+    parameters: [{$ref: "#/components/parameters/Version"}, {name: list, in: path, required: true, schema: {type: string, maxLength: 64}}]
+    post:
+      operationId: discardList
+      x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
+      x-client: {name: DiscardList, args: [key, list, body.version]}
+      x-audit: list.reject
+      tags: [screening]
+      summary: Discard the imported version
+      description: |
+        Deletes the version that waits for activation. The version in force stays. A list
+        that has no other version is removed.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ListChoice"}
+            example: {version: lst_06gvgboug1o01ev95calsn4n2k}
+      responses:
+        "200": {description: Discarded, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -8034,6 +8068,7 @@ components:
         link_expires_at: {type: string, format: date-time}
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
+        declined_at: {type: string, format: date-time, description: When the customer declined to consent. Absent once they have consented}
         wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object

@@ -139,7 +139,7 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = Form(t, Part{Name: "name", Bytes: []byte("no-such-pack")})
 	case "importList":
 		body = ListForm(t, "watch", "w-1,organisation,Utopia Trading")
-	case "activateList", "undoList":
+	case "activateList", "undoList", "discardList":
 		body = JSON(map[string]string{"version": have["version"]})
 	case "judgeHit":
 		body = JSON(`{"list":"watch","entry":"w-1","judgement":"other","rationale":"another person"}`)
@@ -260,7 +260,8 @@ func (c *Client) PrepareList(t testing.TB, r access.Route) (version string) {
 	// The versions differ in a remark, which needs no four-eyes approval.
 	text := "id,type,name,position\nw-2,vessel,Utopia Star,\nw-1,organisation,Utopia Trading,a"
 	for _, step := range map[string][]string{"activateList": {"import"}, "undoList": {"import", "activate", "import", "activate"},
-		"removeList": {"import"}, "addListEntry": {"import"}, "changeListEntry": {"import"}, "removeListEntry": {"import"}}[r.Operation] {
+		"discardList": {"import"},
+		"removeList":  {"import"}, "addListEntry": {"import"}, "changeListEntry": {"import"}, "removeListEntry": {"import"}}[r.Operation] {
 		if step == "import" {
 			form := Form(t, Part{Name: "file", Kind: "text/csv", Bytes: []byte(text + "\n")}, Part{Name: "list", Bytes: []byte(strings.ToLower(r.Operation))})
 			version = c.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")

@@ -848,6 +848,11 @@ func (c *Client) ActivateList(ctx context.Context, key string, list string, vers
 	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "activate"}}.withKey(key).withJSON(api.ListChoice{Version: version}))
 }
 
+// DiscardList calls POST /v1/lists/{list}/discard: Discard the imported version.
+func (c *Client) DiscardList(ctx context.Context, key string, list string, version string) (*api.ScreeningList, error) {
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "discard"}}.withKey(key).withJSON(api.ListChoice{Version: version}))
+}
+
 // UndoList calls POST /v1/lists/{list}/undo: Put the version before back into force.
 // It reactivates the version that was active before the given one.
 func (c *Client) UndoList(ctx context.Context, key string, list string, version string) (*api.ScreeningList, error) {

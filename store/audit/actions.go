@@ -78,6 +78,7 @@ const (
 	ConnectorQuery  Action = "connector.query"
 	ConnectorTest   Action = "connector.test"
 
+	ConsentDecline  Action = "consent.decline"
 	ConsentRecord   Action = "consent.record"
 	ConsentWithdraw Action = "consent.withdraw"
 
@@ -350,6 +351,7 @@ var actionDescriptions = []actionDescription{
 	{action: ConnectorChange, text: "a connector or its secret was added, changed or removed", since: 5},
 	{action: ConnectorQuery, text: "a connector was asked about a customer", since: 5},
 	{action: ConnectorTest, text: "a connector was tested", since: 5},
+	{action: ConsentDecline, text: "a customer declined to consent", since: 9},
 	{action: ConsentRecord, text: "a person's consent was recorded"},
 	{action: ConsentWithdraw, text: "a person's consent was withdrawn"},
 	{action: DecisionMake, text: "a verification was decided"},

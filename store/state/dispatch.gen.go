@@ -314,6 +314,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.grantPermit(payload.(*command.Permit))
 	case command.Type_USE_PERMIT:
 		return a.usePermit(payload.(*command.Permit))
+	case command.Type_HAND_IN:
+		return a.handIn(payload.(*command.HandIn))
+	case command.Type_DISCARD_LIST:
+		return a.discardList(payload.(*command.ActivateList))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -320,6 +320,9 @@ func (g *generator) importList(name string) {
 	p := g.importOf(name, g.name("lst"), g.list(name).GetActive().GetId(), oneOf[uint64](g, 100, 99, 50), g.name("entries"))
 	p.Subject.Key, p.Version.Format, p.Version.Loss = g.subjectKey(p.Subject.Id), name, g.loss()
 	g.step(g.asStaff(g.command(command.Type_IMPORT_LIST, "ten_a", p)))
+	if g.knows(9) && g.oneIn(5) {
+		g.step(g.asStaff(g.command(command.Type_DISCARD_LIST, "ten_a", &command.ActivateList{List: name, Version: p.Version.Id})))
+	}
 	if !g.oneIn(5) {
 		g.step(g.asStaff(g.activated(name, p.Version.Id)))
 	}

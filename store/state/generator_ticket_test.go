@@ -24,6 +24,12 @@ func (g *generator) ticketMove() {
 		g.step(g.command(command.Type_ISSUE_LINK, "ten_a", &command.IssueLink{Session: s.Id, Link: link, UntilNs: until}))
 	}
 	asCustomer(command.Type_REDEEM_LINK, &command.RedeemLink{Session: s.Id, Link: link, Claim: hash(link)})
+	if g.knows(9) && g.oneIn(3) {
+		asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, Decline: true})
+		if g.oneIn(2) {
+			g.handIn(s.Id)
+		}
+	}
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, Consent: &command.Consent{TextVersion: "1", Channel: "web"}})
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, NoBack: g.oneIn(3), AskStaff: g.oneIn(2), Resume: g.oneIn(2)})
 	asCustomer(command.Type_EXTEND_TICKET, &command.ExtendTicket{Session: s.Id})
@@ -44,9 +50,26 @@ func (g *generator) ticketMove() {
 		}
 		asCustomer(command.Type_ADD_EVIDENCE, p)
 	}
+	if g.knows(9) && g.oneIn(3) {
+		g.handIn(s.Id)
+	}
 	submit := g.submit(s.Id)
 	submit.Actor = &command.Actor{Type: state.ActorCustomer, Id: link, Authn: "ticket"}
 	g.step(submit)
+}
+
+// handIn has staff finish a session at the counter.
+func (g *generator) handIn(session string) {
+	p := &command.HandIn{Session: session, Attended: g.oneIn(2), Waive: g.oneIn(3)}
+	if s := g.find(session); s != nil && state.AwaitsConsent(s) {
+		p.Consent = &command.Consent{TextVersion: "1", Channel: oneOf(g, "paper", state.ChannelBranch)}
+	}
+	for _, slot := range []string{state.SlotFront, oneOf(g, state.SlotBack, state.SlotSelfie)} {
+		one := &command.AddEvidence{}
+		must(g.t, proto.Unmarshal(g.evidence(session, slot, len(g.log)).Payload, one))
+		p.Evidence = append(p.Evidence, one)
+	}
+	g.step(g.asStaff(g.command(command.Type_HAND_IN, "ten_a", p)))
 }
 
 // walletChanges returns a customer's refusal of a wallet, or its response, after which a browser may return.

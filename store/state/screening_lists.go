@@ -140,6 +140,23 @@ func (a *applier) discardListVersion(name string) error {
 	return a.SaveList(l)
 }
 
+// discardList is the rule of DISCARD_LIST. A list that never had another version goes with it.
+func (a *applier) discardList(p *command.ActivateList) error {
+	l, err := a.loadList(p.List)
+	if err != nil {
+		return err
+	}
+	if l.Waiting == nil || l.Waiting.Id != p.Version {
+		return rule.Refuse(ListChanged)
+	}
+	if l.Active == nil && l.Before == nil {
+		return a.removeList(&command.RemoveList{List: p.List})
+	}
+
+	a.Answer.Id = p.Version
+	return a.discardListVersion(p.List)
+}
+
 // loadOrCreateList returns the list with this name, or a new one.
 func (a *applier) loadOrCreateList(name string) (*command.List, error) {
 	l, err := db.Load[command.List](a, table.Lists, table.Key(a.Tenant, name))

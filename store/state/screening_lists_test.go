@@ -115,6 +115,24 @@ func TestHollowListNeedsTwo(t *testing.T) {
 	}
 }
 
+func TestDiscardList(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	discard := func(version string) *command.Command {
+		return w.command(command.Type_DISCARD_LIST, "ten_a", &command.ActivateList{List: "own", Version: version})
+	}
+	w.ok(w.imported("own", "lst_1", "", 10, "a"))
+	assert.Equal(t, []string{"blob_of_lst_1"}, w.ok(discard("lst_1")).Blobs, "deleted files of a first version")
+	w.refusedWith(discard("lst_1"), state.NoList)
+
+	w.ok(w.imported("own", "lst_2", "", 10, "a"))
+	w.ok(w.activated("own", "lst_2"))
+	w.ok(w.imported("own", "lst_3", "lst_2", 1, "b"))
+	w.refusedWith(discard("lst_2"), state.ListChanged)
+	assert.Equal(t, []string{"blob_of_lst_3"}, w.ok(discard("lst_3")).Blobs, "deleted files of a later version")
+	w.refusedWith(w.activated("own", "lst_3"), state.ListChanged)
+	w.sound()
+}
+
 func TestRemoveList(t *testing.T) {
 	w := foundedAt(t, 4)
 	remove := func() *command.Command {

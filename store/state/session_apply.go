@@ -149,6 +149,7 @@ func (a *applier) SaveSession(s *command.Session) error {
 	if !a.LegacyDefects {
 		a.trackSimulatedReview(s)
 	}
+	a.trackWaiting(s)
 	a.scheduleDiscard(s)
 	if s.Outcome != "" || IsMonitoring(s) {
 		a.revise(s.Tenant, s.Subject)

@@ -124,6 +124,8 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 		t.Journey = p.Journey
 	}
 	t.Holder, t.Follower, t.HolderUntilNs, t.Claim, t.StaffAskedNs, t.Requests = "", "", 0, nil, 0, 0
+	t.DeclinedNs = 0
+	t.TakenOver = false
 	return a.saveTicket(s, was)
 }
 
@@ -194,6 +196,9 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 		if err := a.notifyWebhooksOf(s, EventStaffAsked); err != nil {
 			return err
 		}
+	case p.Decline && AwaitsConsent(s) && t.DeclinedNs == 0:
+		t.DeclinedNs = a.ProposedAtNs
+		s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+int64(StaffWait))
 	case p.Resume && t.GetStaffAskedNs() != 0:
 		if !MayResume(t) {
 			return rule.Refuse(TriesUsedUp)

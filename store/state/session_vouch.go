@@ -47,6 +47,10 @@ func IsSelfieFromBank(s *command.Session) bool { return isPerson(EvidenceIn(s, S
 func (a *applier) settleVoucher(s *command.Session) error {
 	s.VouchedBy = ""
 	uploader := EvidenceIn(s, SlotSelfie).GetBy()
+	if uploader.GetType() == ActorCustomer { // no claim covers a selfie from the customer's own device, or outlives it
+		s.Attended = false
+		s.AttendedBy = nil
+	}
 	if !hasSafeDefaults(a) || !slices.Contains(s.AttendedBy, uploader.GetId()) {
 		return nil
 	}

@@ -63,7 +63,11 @@ func (a *applier) activateVersion(version uint64) {
 	if version >= sinceCustomerRecords && rule.IsLegacy(a, sinceCustomerRecords) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaReviewsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
+	hadIndex := hasSafeDefaults(a)
 	a.Put(table.Meta, table.MetaVersion, []byte(table.Uint64Key(version)))
+	if !hadIndex && hasSafeDefaults(a) {
+		a.indexWaiting()
+	}
 }
 
 func (a *applier) hasSessions() (found bool) {

@@ -295,6 +295,7 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
+	a.indexWaiting()
 	if err := a.moveLegacyProposalsOf(t.Id); err != nil {
 		return err
 	}

@@ -159,6 +159,9 @@ func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) err
 	if purged := purgeDeadlineKey(s); a.Get(table.Deadlines, purged) != nil {
 		a.Del(table.Deadlines, purged)
 	}
+	if a.Get(table.Waiting, table.Key(tenant, id)) != nil {
+		a.Del(table.Waiting, table.Key(tenant, id))
+	}
 	a.Del(table.Sessions, table.Key(tenant, id))
 	a.Del(table.SessionsBySubject, table.Key(tenant, s.Subject, id))
 	a.Answer.Sessions = append(a.Answer.Sessions, id)

@@ -218,6 +218,7 @@ func Routes() []Route {
 		{"getList", "GET", "/v1/lists/{list}", []Role{Reviewer, Compliance, TenantAdmin, Auditor}, "", 0},
 		{"removeList", "DELETE", "/v1/lists/{list}", []Role{Compliance}, "list.reject", 0},
 		{"activateList", "POST", "/v1/lists/{list}/activate", []Role{Compliance}, "list.activate", 0},
+		{"discardList", "POST", "/v1/lists/{list}/discard", []Role{Compliance}, "list.reject", 0},
 		{"undoList", "POST", "/v1/lists/{list}/undo", []Role{Compliance}, "list.rollback", 0},
 		{"getListEntries", "GET", "/v1/lists/{list}/entries", []Role{Reviewer, Compliance}, "", 0},
 		{"addListEntry", "POST", "/v1/lists/{list}/entries", []Role{Compliance}, "list.import", Bulk},

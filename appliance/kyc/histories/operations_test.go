@@ -31,7 +31,7 @@ var notPlayed = map[string]string{
 		approveSettings setRetention approveRetention withdrawRetention undoRetention`,
 	"they are other ways to collect the pictures of a session":   "verify issueCaptureLink recordConsent attendSession",
 	"they only choose who works on a case":                       "claimNextCase assignCase",
-	"they are other ways to list or delist a party":              "removeList undoList addListEntry changeListEntry removeListEntry",
+	"they are other ways to list or delist a party":              "removeList discardList undoList addListEntry changeListEntry removeListEntry",
 	"the bank of a history never goes live, so it needs no list": "waiveLists endListWaiver setScreeningElsewhere",
 	"they only repeat or drop a command that an action has sent": "approveProposal rejectProposal",
 	"it paces the rescreening after a change of the matcher":     "controlRescreening",

@@ -169,8 +169,10 @@ type Query struct {
 	Queue string // empty means review, or all queues if Mine is set
 	Mine  bool   // only cases that the caller has claimed
 	All   bool   // an empty Queue means all queues that the caller may work on
-	After string // Next of the previous page
-	Limit int
+	// Waiting selects the cases that wait for a picture, oldest first, in place of the open ones.
+	Waiting bool
+	After   string // Next of the previous page
+	Limit   int
 }
 
 // Page is one page of a queue, most urgent first.
@@ -206,9 +208,12 @@ func (s *Service) Queue(ctx context.Context, c access.Caller, q Query) (*Page, e
 			}
 			p.Free, p.Mine, p.Late = p.Free+n.Open-n.Claimed, p.Mine+n.Mine, p.Late+n.Late
 			var rows []*command.Case
-			if q.Mine {
+			switch {
+			case q.Waiting:
+				rows, err = v.WaitingCases(c.Tenant, queue, string(after))
+			case q.Mine:
 				rows, err = v.ClaimedCases(c.Tenant, queue, c.Client, now)
-			} else {
+			default:
 				rows, err = v.Cases(c.Tenant, queue, string(after), q.Limit)
 			}
 			if err != nil {
@@ -224,11 +229,15 @@ func (s *Service) Queue(ctx context.Context, c access.Caller, q Query) (*Page, e
 	if err != nil {
 		return nil, err
 	}
-	if !q.Mine { // positions are comparable across queues, so one cursor serves them all
-		slices.SortFunc(p.Cases, func(a, b *Case) int { return strings.Compare(state.CasePosition(a.Case), state.CasePosition(b.Case)) })
+	position := state.CasePosition
+	if q.Waiting {
+		position = (*command.Case).GetSession
+	}
+	if !q.Mine || q.Waiting { // positions are comparable across queues, so one cursor serves them all
+		slices.SortFunc(p.Cases, func(a, b *Case) int { return strings.Compare(position(a.Case), position(b.Case)) })
 		if len(p.Cases) >= q.Limit && q.Limit > 0 {
 			p.Cases = p.Cases[:q.Limit]
-			p.Next = base64.RawURLEncoding.EncodeToString([]byte(state.CasePosition(p.Cases[q.Limit-1].Case)))
+			p.Next = base64.RawURLEncoding.EncodeToString([]byte(position(p.Cases[q.Limit-1].Case)))
 		}
 	}
 	return p, s.annotate(p.Cases...)

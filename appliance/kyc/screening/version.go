@@ -231,6 +231,27 @@ func (s *Service) Activate(ctx context.Context, c access.Caller, name, version s
 	return after, err
 }
 
+// Discard deletes a pending version, and returns the list without it.
+func (s *Service) Discard(ctx context.Context, c access.Caller, name, version string, idem *proposal.Idempotency) (*command.List, error) {
+	again, err := proposal.LookupReplay(s.State, c.Client, idem)
+	if err == nil && again == nil {
+		_, err = s.List(ctx, c, name) // the log must not get an unchecked name
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	e := proposal.Event(c, audit.ListReject, "list", name)
+	a, err := s.Propose(ctx, c, command.Type_DISCARD_LIST, &command.ActivateList{List: name, Version: version}, idem, e)
+	if err != nil {
+		return nil, err
+	}
+	if a.Id == name { // the list has gone too
+		return &command.List{Tenant: c.Tenant, Name: name}, nil
+	}
+	return s.loadList(c.Tenant, name)
+}
+
 // Undo reactivates the version before the active one. If that needs four eyes, the first request
 // records a proposal and returns the problem SecondPerson.
 func (s *Service) Undo(ctx context.Context, c access.Caller, name, version string, idem *proposal.Idempotency) (*command.List, error) {

@@ -109,6 +109,9 @@ func captureProgress(row *command.Session) *api.CaptureProgress {
 	if t.Holder != "" {
 		out.StartedAt = opt.Time(t.RedeemedNs)
 	}
+	if state.HasDeclined(row) {
+		out.DeclinedAt = opt.Time(t.DeclinedNs)
+	}
 	if state.AwaitsStaff(row) {
 		out.StaffAskedAt = opt.Time(t.StaffAskedNs)
 	}

@@ -20,6 +20,7 @@ func (s *Server) listCases(r *request, params api.ListCasesParams) (*api.Cases, 
 		return nil, err
 	}
 	q := review.Query{Queue: string(opt.Value(params.Desk)), Mine: opt.Value(params.Mine), All: opt.Value(params.All), After: after, Limit: n}
+	q.Waiting = opt.Value(params.Waiting)
 	page, err := s.Reviews.Queue(r.ctx, r.who, q)
 	if err != nil {
 		return nil, err

@@ -170,6 +170,8 @@ func TestExamples(t *testing.T) {
 	second := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"second","roles":["compliance"]}`)).Want(t, 201).Text(t, "key"))
 	send(staff, "undoList", listed).Refused(t, "second-person") // records the proposal
 	send(second, "undoList", listed).Want(t, 200)
+	wrong := staff.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "wrong", "w-1,organisation,Utopia Shipping")).Want(t, 201)
+	send(staff, "discardList", map[string]string{"list": "wrong", "version": wrong.Text(t, "waiting.id")}).Want(t, 200)
 	review := map[string]string{"case": staff.Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")}
 	for _, id := range []string{"assignCase", "noteCase", "enterIdentity", "escalateCase", "decideCase", "reopenCase", "retakeCase"} {
 		if id != "reopenCase" {

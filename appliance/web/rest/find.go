@@ -42,6 +42,7 @@ func checkMetadata(key, value string) error {
 // for a plain listing.
 func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) {
 	q.Monitoring = opt.Value(in.Monitored)
+	q.Waiting = opt.Value(in.Waiting)
 	bad := func(field, format string, args ...any) (session.Query, error) {
 		return q, problem.New(problem.BadValue, format, args...).WithField(field)
 	}

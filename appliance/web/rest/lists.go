@@ -308,6 +308,11 @@ func (s *Server) activateList(r *request, name string, in api.ListChoice) (*api.
 	return s.listResult(r, l, err)
 }
 
+func (s *Server) discardList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
+	l, err := s.Screening.Discard(r.ctx, r.who, name, in.Version, r.idem)
+	return s.listResult(r, l, err)
+}
+
 func (s *Server) undoList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
 	if err := allowListParsing(r); err != nil {
 		return nil, err

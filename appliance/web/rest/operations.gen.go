@@ -2050,6 +2050,20 @@ func (o operations) ActivateList(w http.ResponseWriter, req *http.Request, list 
 	})
 }
 
+func (o operations) DiscardList(w http.ResponseWriter, req *http.Request, list string, params api.DiscardListParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.ListChoice
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.discardList(r, list, in)
+		return respond[api.ScreeningList](r, out, err)
+	})
+}
+
 func (o operations) UndoList(w http.ResponseWriter, req *http.Request, list string, params api.UndoListParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.ListChoice

@@ -314,6 +314,9 @@ type ServerInterface interface {
 	// ActivateList Put the imported version into force
 	// (POST /v1/lists/{list}/activate)
 	ActivateList(w http.ResponseWriter, r *http.Request, list string, params ActivateListParams)
+	// DiscardList Discard the imported version
+	// (POST /v1/lists/{list}/discard)
+	DiscardList(w http.ResponseWriter, r *http.Request, list string, params DiscardListParams)
 	// GetListEntries The entries of the version in force, in the order of their ids
 	// (GET /v1/lists/{list}/entries)
 	GetListEntries(w http.ResponseWriter, r *http.Request, list string, params GetListEntriesParams)
@@ -1873,6 +1876,19 @@ func (siw *ServerInterfaceWrapper) ListCases(w http.ResponseWriter, r *http.Requ
 			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "mine"})
 		} else {
 			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "mine", Err: err})
+		}
+		return
+	}
+
+	// ------------- Optional query parameter "waiting" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "waiting", r.URL.Query(), &params.Waiting, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "waiting"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "waiting", Err: err})
 		}
 		return
 	}
@@ -4395,6 +4411,56 @@ func (siw *ServerInterfaceWrapper) ActivateList(w http.ResponseWriter, r *http.R
 	handler.ServeHTTP(w, r)
 }
 
+// DiscardList operation middleware
+func (siw *ServerInterfaceWrapper) DiscardList(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "list" -------------
+	var list string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "list", r.PathValue("list"), &list, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "list", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params DiscardListParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.DiscardList(w, r, list, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetListEntries operation middleware
 func (siw *ServerInterfaceWrapper) GetListEntries(w http.ResponseWriter, r *http.Request) {
 
@@ -6050,6 +6116,19 @@ func (siw *ServerInterfaceWrapper) ListSessions(w http.ResponseWriter, r *http.R
 			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "monitored"})
 		} else {
 			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "monitored", Err: err})
+		}
+		return
+	}
+
+	// ------------- Optional query parameter "waiting" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "waiting", r.URL.Query(), &params.Waiting, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "waiting"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "waiting", Err: err})
 		}
 		return
 	}
@@ -9878,6 +9957,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/lists/{list}", wrapper.RemoveList)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/lists/{list}", wrapper.GetList)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/lists/{list}/activate", wrapper.ActivateList)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/lists/{list}/discard", wrapper.DiscardList)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/lists/{list}/entries", wrapper.GetListEntries)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/lists/{list}/entries", wrapper.AddListEntry)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/lists/{list}/entries/{entry}", wrapper.RemoveListEntry)

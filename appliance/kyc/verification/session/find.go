@@ -35,13 +35,14 @@ type Query struct {
 	After, Before  time.Time // creation time; After is inclusive, Before exclusive
 	Metadata       MetadataPair
 	Monitoring     bool   // only monitoring records
+	Waiting        bool   // only those that wait for staff
 	Newest         bool   // newest first
 	Last           string // cursor: the last session scanned
 	Limit          int
 }
 
 func (q *Query) matches(s *command.Session) bool {
-	return (!q.Monitoring || state.IsMonitoring(s)) && (q.Kind == "" || q.Kind == s.Kind) &&
+	return (!q.Monitoring || state.IsMonitoring(s)) && (q.Kind == "" || q.Kind == s.Kind) && (!q.Waiting || state.IsWaiting(s)) &&
 		(q.State == "" || q.State == s.State && !q.NotCancelled || q.State == state.ShownState(s)) &&
 		(q.Outcome == "" || q.Outcome == s.Outcome && s.State != state.Erased) &&
 		(q.After.IsZero() || s.CreatedNs >= q.After.UnixNano()) &&
@@ -107,6 +108,9 @@ func (s *Service) Find(ctx context.Context, c access.Caller, q Query) (found []*
 func (s *Service) selectScanner(tenant string, q *Query) (func(*state.View, state.SessionRange) ([]*command.Session, error), error) {
 	if q.Reference == "" && q.Metadata.Key == "" {
 		return func(v *state.View, r state.SessionRange) ([]*command.Session, error) {
+			if q.Waiting {
+				return v.WaitingSessions(tenant, r, viewBatch)
+			}
 			return v.SessionsInRange(tenant, r, viewBatch)
 		}, nil
 	}

@@ -103,6 +103,15 @@ Example:
   gatehouse lists activate ofac-sdn`,
 		Idempotent: true, Run: cli.Online(runListsActivate, describeList),
 	}, {
+		Name: "lists discard", Args: "LIST [VERSION]", Online: true, Summary: "discard the pending version of a list",
+		Manual: `
+Deletes a version that was imported by mistake. The active version stays. A list that has
+no other version is removed.
+
+Example:
+  gatehouse lists discard watch`,
+		Idempotent: true, Run: cli.Online(runListsDiscard, describeDiscardedList),
+	}, {
 		Name: "lists undo", Args: "LIST [VERSION]", Online: true, Summary: "reactivate the previous version of a list",
 		Manual: `
 Reactivates the previous version, or deactivates the list if there is none. Running the
@@ -197,6 +206,18 @@ func runListsActivate(ctx context.Context, c *cli.Call, n *client.Client, args [
 		return nil, err
 	}
 	return n.ActivateList(ctx, c.Key, args[0], version)
+}
+
+func runListsDiscard(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.ScreeningList, error) {
+	version, err := chooseVersion(ctx, n, args, func(l *api.ScreeningList) *api.ListVersion { return l.Waiting }, "no version is pending activation")
+	if err != nil {
+		return nil, err
+	}
+	return n.DiscardList(ctx, c.Key, args[0], version)
+}
+
+func describeDiscardedList(l *api.ScreeningList) string {
+	return fmt.Sprintf("List %s: the pending version was discarded\n", cli.OneLine(l.Name))
 }
 
 func runListsUndo(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.ScreeningList, error) {

@@ -78,6 +78,8 @@ func describeCapture(p *api.CaptureProgress) string {
 	switch {
 	case p.StaffAskedAt != nil:
 		return "ASKS FOR STAFF since " + cli.FormatTime(*p.StaffAskedAt)
+	case p.DeclinedAt != nil:
+		return "HAS DECLINED to consent at " + cli.FormatTime(*p.DeclinedAt)
 	case p.StartedAt == nil:
 		return "has not used the link, which is valid until " + cli.FormatTime(p.LinkExpiresAt)
 	}
