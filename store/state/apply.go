@@ -77,6 +77,9 @@ func (a *applier) run(payload proto.Message) error {
 	if err := a.checkTenantStatus(); err != nil {
 		return err
 	}
+	if err := a.checkPrecondition(); err != nil {
+		return err
+	}
 	if err := a.dispatchOrHold(payload); err != nil {
 		return err
 	}
@@ -101,7 +104,7 @@ func (a *applier) run(payload proto.Message) error {
 	if a.Type == command.Type_FINALISE { // set last: in earlier releases the idempotency record has no id
 		a.Answer.Id = VersionID
 	}
-	return nil
+	return a.answerWithVersion()
 }
 
 // recordOnly is the rule of RECORD, which changes nothing but the record of availability. Its purpose is its events.

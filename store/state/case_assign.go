@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"slices"
 
 	"gatehouse/store/command"
@@ -16,9 +17,22 @@ const MaxNotes = 100
 // claims and votes like anybody else. If the actor hands over a case that they have claimed, the claim ends.
 func (a *applier) assignCase(p *command.AssignCase) error {
 	c, err := a.loadCase(p.Session)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	if err := checkAssignment(a, c, p, a.Actor.GetId(), a.MonotonicTime()); err != nil {
+		return err
+	}
+	if p.Assignee != "" && a.isClaimed(c) && c.Holder.GetId() != p.Assignee {
+		a.releaseClaim(c)
+	}
+	c.Assignee = p.Assignee
+	return a.saveCase(c)
+}
+
+// checkAssignment refuses an assignment that an actor may not make at the time ns.
+func checkAssignment(r db.Scanner, c *command.Case, p *command.AssignCase, actor string, ns int64) error {
+	switch {
 	case p.Assignee != "" && !rule.IsValidName(p.Assignee):
 		return rule.Refuse(Malformed)
 	case c.State != CaseOpen:
@@ -28,17 +42,24 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 	case p.Assignee != "" && hasVoted(c, p.Assignee):
 		return rule.Refuse(SamePerson)
 	}
-	if err := a.refuseSender(c, p.Assignee); err != nil {
+	switch isOwn, err := hasSent(r, c, p.Assignee); {
+	case isOwn:
+		return rule.Refuse(OwnSession)
+	case err != nil:
 		return err
+	case p.Assignee != "" && c.LeaseNs > ns && c.Holder.GetId() != p.Assignee && c.Holder.GetId() != actor:
+		return rule.Refuse(CaseClaimed)
 	}
-	if p.Assignee != "" && a.isClaimed(c) && c.Holder.GetId() != p.Assignee {
-		if c.Holder.GetId() != a.Actor.GetId() {
-			return rule.Refuse(CaseClaimed)
-		}
-		a.releaseClaim(c)
+	return nil
+}
+
+// AssignmentRefusal returns why an actor's assignment would be refused at the time ns, or "". Several can thus be checked before any is made.
+func (v *View) AssignmentRefusal(c *command.Case, p *command.AssignCase, actor string, ns int64) (Refusal, error) {
+	err := checkAssignment(v, c, p, actor, ns)
+	if refused, ok := errors.AsType[rule.RefusalError](err); ok {
+		return refused.Code, nil
 	}
-	c.Assignee = p.Assignee
-	return a.saveCase(c)
+	return "", err
 }
 
 // isKeptForAnother reports whether a claim for the next case must leave c to its assignee. That ends at the

@@ -56,6 +56,7 @@ const (
 	StaleAttempt        Refusal = "stale_attempt"
 	SearchAgain         Refusal = "search_again" // a face was enrolled after the duplicate search
 	KeyReused           Refusal = "idempotency_key_reused"
+	Changed             Refusal = "changed" // the object of the command's precondition has another version
 	NoConnector         Refusal = "no_connector"
 	ConnectorInUse      Refusal = "connector_in_use"
 	TooManyConnectors   Refusal = "too_many_connectors"

@@ -110,6 +110,26 @@ func showsReplay(s *command.Session, f *command.Finding) bool {
 	return Stands(f) && s.Marks.GetReplayed() && !ProvesPresenter(s)
 }
 
+// WouldShowReplay reports whether a session's selfie would count as a replay once a vote has rejected its case. Its face could then
+// not be blocked.
+func (v *View) WouldShowReplay(c *command.Case, vote *command.Step) (bool, error) {
+	s, err := v.Session(c.Tenant, c.Session)
+	if err != nil || rule.IsLegacy(v, sinceUnblockedVictims) {
+		return false, err
+	}
+	f, err := v.Finding(s)
+	if err != nil {
+		return false, err
+	}
+	votes := []*command.Step{vote}
+	if len(Votes(c)) > 0 { // as if they agreed: the answer must not tell a secret vote
+		votes = append(votes, vote)
+	}
+	r := &Ruling{Past: &command.Past{}, Finding: f}
+	r.Reject(s, votes, false)
+	return showsReplay(s, r.Finding), nil
+}
+
 // UnblockFace removes a blocklist entry and erases its subject in the same way as a person's subject.
 func (a *applier) UnblockFace(p *command.Unblock) error {
 	k := table.Key(a.Tenant, p.Blocked)

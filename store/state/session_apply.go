@@ -201,6 +201,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		return rule.Refuse(Exists)
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
+	e.RetakeCounted = false
 	a.noteUploader(e)
 	a.noteSender(s)
 	reason := e.Refused

@@ -114,7 +114,10 @@ func (a *applier) countStart(s *command.Session) error {
 	return nil
 }
 
-// countRetakes counts the reason for each picture that is requested again, and the session the first time.
+// sinceSingleRetakes is the version from which a picture that is refused on arrival does not count again when its session is returned.
+const sinceSingleRetakes = 9
+
+// countRetakes counts the reason for each picture that is requested again, and the session the first time. The caller saves the session.
 func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]string) {
 	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return
@@ -124,6 +127,12 @@ func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]stri
 		tally.Count(&a.Context, s, tally.Of(tally.CountRetaken, "", 1))
 	}
 	for _, slot := range slices.Sorted(maps.Keys(reasonsBySlot)) {
+		if e := EvidenceIn(s, slot); e != nil && !rule.IsLegacy(a, sinceSingleRetakes) {
+			if e.RetakeCounted && a.Type != command.Type_RETAKE_CASE { // a reviewer's request is a new one
+				continue
+			}
+			e.RetakeCounted = true
+		}
 		reason, _, _ := strings.Cut(reasonsBySlot[slot], ":") // without the slot
 		tally.Count(&a.Context, s, tally.Of(tally.CountRetakeReason, reason, 1))
 	}

@@ -228,7 +228,7 @@ func (s *Service) ConfirmPasskey(ctx context.Context, from Visitor, l *Login, a 
 	if err != nil {
 		return err
 	}
-	c := from.Caller
+	c := from.Caller.Unconditional()
 	if one.tenant != c.Tenant || one.user != c.Client {
 		return problem.New(problem.WrongSignIn, "this passkey belongs to another account").WithAdvice("use a passkey of the signed-in account")
 	}

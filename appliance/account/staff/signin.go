@@ -268,6 +268,7 @@ func (s *Service) SignOut(ctx context.Context, c access.Caller, l *Login) error 
 // Confirm performs step-up authentication with a code, which allows irreversible actions for StepUpTTL.
 // Error: problem WrongSignIn.
 func (s *Service) Confirm(ctx context.Context, c access.Caller, l *Login, code string) error {
+	c = c.Unconditional()
 	key := "confirm " + c.Client
 	if _, err := s.backoff.beginAttempt(s.Now(), key, accountPolicy()); err != nil {
 		return err

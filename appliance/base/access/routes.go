@@ -116,6 +116,8 @@ type Caller struct {
 	OwnBranch string
 	// MinVersion is the oldest API version that the caller's credential may use.
 	MinVersion int
+	// Seen is what the request's changes rest on, or nil.
+	Seen *Seen
 }
 
 // CanAccess reports whether the caller may use the route.

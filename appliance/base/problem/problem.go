@@ -51,6 +51,7 @@ const (
 	TooManyAttempts Kind = "too-many-attempts"
 	SubjectErased   Kind = "subject-erased"
 	KeyReused       Kind = "idempotency-key-reused"
+	Changed         Kind = "changed"
 	SetUpAlready    Kind = "set-up-already"
 	WrongCode       Kind = "wrong-setup-code"
 	WrongSecret     Kind = "wrong-secret"
@@ -128,6 +129,7 @@ var kinds = map[Kind]struct {
 		"let the customer try at the counter, or have a reviewer decide their case or unlock them ('gatehouse subject unlock')"},
 	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},
 	KeyReused:       {422, "The idempotency key was used for another request", "use a new key for a new request"},
+	Changed:         {412, "This has changed since you opened it", "look at what is new, and send it again if it still applies"},
 	SetUpAlready:    {409, "The cluster is already set up", "use an administrator's credential"},
 	WrongCode:       {401, "The setup code is wrong", "copy it from the output of the node's start"},
 	WrongSecret:     {422, "The secret does not unseal the node", "try again, or unseal the node in another way"},

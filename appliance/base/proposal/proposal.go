@@ -120,7 +120,7 @@ func (p *Proposer) Propose(ctx context.Context, c access.Caller, t command.Type,
 	cmd.Events = events
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
 	defer cancel()
-	a, err := p.Cluster.Propose(ctx, cmd)
+	a, err := p.commit(ctx, c.Seen, cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -90,6 +90,8 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.SubjectErased, "the person was erased")
 	case state.KeyReused:
 		return problem.New(problem.KeyReused, "this Idempotency-Key was already used for a different request").WithField("Idempotency-Key")
+	case state.Changed:
+		return problem.New(problem.Changed, "nothing was done")
 	case state.Exists:
 		return problem.New(problem.Exists, "the object already exists")
 	case eventlog.Cosigned:
