@@ -4,7 +4,6 @@ import "time"
 
 // Audit is the audit log search page.
 type Audit struct {
-	Form
 	Session, Subject, Actor, Object string
 	After, Before                   string // dates
 	Actions                         []Option

@@ -6,7 +6,6 @@ import (
 
 // Backups is the page of the cluster's backups.
 type Backups struct {
-	Form
 	Enabled   bool
 	Platform  bool // the user's tenant runs the cluster, and sees the details
 	Copy      bool // the cluster came from a trial restore
@@ -45,13 +44,9 @@ type BackupProblem struct{ What, Next string }
 
 // BackupSetup is the form that enables or moves a backup. It never shows a secret again.
 type BackupSetup struct {
-	Form
-	Second             bool
-	Replaces           string // the present destination, if any
-	Target, Keys       string
-	TargetKey, KeysKey string // access key IDs
-	Authority          string
-	TLS12              bool
+	Second       bool
+	Replaces     string // the present destination, if any
+	Target, Keys string
 }
 
 func (*BackupSetup) template() string { return "backup-setup" }
@@ -87,7 +82,6 @@ type ArchivePart struct {
 
 // StorageTier is the page of the storage tier, with the form that sets it up. It never shows a secret again.
 type StorageTier struct {
-	Form
 	Enabled   bool
 	Platform  bool // the user's tenant runs the cluster, and sees the details
 	MayChange bool
@@ -98,8 +92,7 @@ type StorageTier struct {
 	Repaired  int64
 	Targets   []TierTarget
 
-	Target, Days, AccessKey, Authority string // the form's fields
-	TLS12                              bool
+	Target, Days string // the form's fields
 }
 
 func (*StorageTier) template() string { return "tier" }

@@ -24,17 +24,15 @@ type BlockedFace struct {
 
 // Blocking is the form that adds a face to the blocklist.
 type Blocking struct {
-	Form
-	From, Face, Reason FormValue
-	Chosen             bool // the form was opened for the customer or session in From
-	Name, Reference    string
+	From            string
+	Chosen          bool // the form was opened for the customer or session in From
+	Name, Reference string
 }
 
 func (*Blocking) template() string { return "blocking" }
 
 // Unblocking is the page that confirms the removal of an entry.
 type Unblocking struct {
-	Form
 	Entry   BlockedFace
 	Reasons []Option
 	// TakesTwo is set if a second person must approve the removal.

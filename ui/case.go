@@ -7,7 +7,6 @@ import (
 
 // Case is the page on which a user reviews a case and, if they have claimed it, decides it.
 type Case struct {
-	Form
 	Attachments           *Attachments
 	OnFile                *CustomerRow // whom an approval as already on file would join the applicant to
 	ID, Session, Customer string
@@ -32,7 +31,7 @@ type Case struct {
 	MayWithdraw           bool
 	FirstOfTwo            bool           // the user's vote would be the first of two
 	Assignees             []Option       // empty if the user cannot assign the case
-	MayBlock, Blocking    bool           // the user may add the face to the blocklist, and has chosen to
+	MayBlock              bool           // the user may add the face to the blocklist
 	Purposes              []Option       // set if the evidence of a decided case is shown once a purpose is chosen
 	Report                *KYCReportForm // set once that purpose is chosen
 	Pairs                 []FacePair     // at most two
@@ -48,7 +47,7 @@ type Case struct {
 	Entered               []EnteredIdentity
 	Candidates            []Candidate
 	Identity              Identity // the values of the form
-	Typing                bool     // its form is open, because it was refused or is what the case is for
+	Typing                bool     // its form is open, because it is what the case is for
 	Follows               string   // the customer's case that decides this one
 	AlsoDecides           []string // the customer's other sessions that this case decides
 	Others                []SimilarPerson
@@ -62,7 +61,6 @@ type Case struct {
 	Questions             []Question
 	Outcomes              []Answer // those that need no answers
 	Retakes               []Retake
-	Note                  string
 	Seen                  string // the case's version when it was shown
 
 	Kind            SessionKind
@@ -82,7 +80,6 @@ type Case struct {
 	Sanctioned      bool   // a true sanctions match forbids the approval
 	NeedsDiligence  bool   // an approval accepts a true match
 	Accepting       string // who has recorded enhanced due diligence, and waits for a second approver
-	Diligence       string // the value of the form
 
 	EarlierHolders []string // the sessions whose face or document an approval would take over
 	HolderAnswers  []Option
@@ -176,10 +173,9 @@ type Objection struct {
 
 // HitGroup holds screening hits that mean one party, and can be judged at once.
 type HitGroup struct {
-	ID        string
-	Hits      []CaseHit
-	Alerts    int
-	Rationale string // the value of the form
+	ID     string
+	Hits   []CaseHit
+	Alerts int
 }
 
 // CaseHit is a hit that can be judged.

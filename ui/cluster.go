@@ -79,7 +79,6 @@ func (*Cluster) template() string { return "cluster" }
 
 // Galleries is the page of a tenant's face galleries.
 type Galleries struct {
-	Form
 	Model     string
 	Lists     []Gallery
 	Task      string // the running task, or the last one's result; may be empty
@@ -109,7 +108,6 @@ func (*Galleries) template() string { return "galleries" }
 
 // SealedPage is the page that a sealed node shows to users who may unseal it.
 type SealedPage struct {
-	Form
 	HasKeyFile, HasHSM bool
 	HSMProblem         string // why the node has not unsealed itself
 }
@@ -125,7 +123,6 @@ type Alarm struct {
 
 // Tenants is the platform administrators' page of all tenants.
 type Tenants struct {
-	Form
 	Tenants  []Tenant
 	Requests []TenantRequest
 }
@@ -154,7 +151,6 @@ type TenantRequest struct {
 
 // GoLive is the page that says what is left to do before the first real customer.
 type GoLive struct {
-	Form
 	api.GoLive
 	Conditions, Advice []GoLiveItem
 	Others             []HealthProblem // the problems that no item shows

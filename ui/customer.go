@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/url"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -9,7 +8,6 @@ import (
 
 // Search is the page that finds customers, and lists the newest sessions.
 type Search struct {
-	Form
 	Text  string // what was searched for
 	Names bool   // the user may search by name, and sees names
 	Found *Found // nil unless the page shows the result of a search by name
@@ -67,7 +65,6 @@ type Status struct{ Text, Tone, Icon string }
 
 // Customer is the page of a person and the data held about them.
 type Customer struct {
-	Form
 	ID, Name  string
 	Purposes  []Option
 	Purpose   string // access purpose; if empty, only the name is shown
@@ -87,7 +84,6 @@ type Customer struct {
 	MayReview, MayRate     bool
 	Reopenings             []Reopening // of the source of the identity
 	Task                   string      // the form that is open, if any
-	Input                  url.Values  // what was typed into it
 	Ratings, Lives         []Option
 
 	Identity            []Pair
@@ -108,7 +104,6 @@ type Customer struct {
 	Blocked             []TimelineEntry // the blocklist's entries
 	Holds               []CustomerHold
 	Held                bool
-	Typed               HoldForm
 	MayBlock, MayRelate bool
 
 	Erased      time.Time // zero if not erased
@@ -129,7 +124,6 @@ type CustomerFinding struct {
 	MayDismiss bool
 	ProposedBy string // who has given the first of two dismissals
 	Own        bool   // that was the user
-	Typed      string // the reason in a form that was refused
 }
 
 // Consent is a customer's latest consent.
@@ -175,7 +169,6 @@ type ErasureStatus struct {
 
 // Erasure is the page that confirms the erasure of a customer.
 type Erasure struct {
-	Form
 	Identities                 []CoveredIdentity
 	ID, Name, Reference, Birth string
 	Purpose                    string

@@ -4,7 +4,6 @@ import "time"
 
 // Customers is the page that lists people, or those of them for whom something is due.
 type Customers struct {
-	Form
 	Found
 	Due       string // review, document or empty
 	Filters   []Filter
@@ -46,13 +45,13 @@ type CoveredIdentity struct {
 
 // Attachments is the card with a customer's files of due diligence.
 type Attachments struct {
-	Files        []Attachment
-	Recordings   []Attachment // those of the files that the page plays
-	Session      string       // that takes new ones; empty if none does
-	Case         string       // whose page it is on, if any
-	Purpose, Key string
-	MayRemove    bool
-	Internal     bool // a new file is internal unless the user says otherwise
+	Files      []Attachment
+	Recordings []Attachment // those of the files that the page plays
+	Session    string       // that takes new ones; empty if none does
+	Case       string       // whose page it is on, if any
+	Purpose    string
+	MayRemove  bool
+	Internal   bool // a new file is internal unless the user says otherwise
 }
 
 // Attachment is a file of due diligence.

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"slices"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -9,23 +8,17 @@ import (
 
 // Integration holds what all pages under Integrations have.
 type Integration struct {
-	Form
 	Tabs []Link
 	// Secret is a key or signing secret that the request has just created. No later page shows it.
 	Secret string
 }
 
-// IsWrong reports whether the form's error names the field.
-func (p *Integration) IsWrong(field string) bool { return p.Trouble != nil && p.Trouble.Field == field }
-
 // Clients is the list of a tenant's API clients, with the form for a new one.
 type Clients struct {
 	Integration
-	Clients                   []Client
-	Next                      string // link to the next page, if any
-	Roles                     []Option
-	Name, Branch, Certificate string // as typed
-	MayVouch                  bool
+	Clients []Client
+	Next    string // link to the next page, if any
+	Roles   []Option
 }
 
 func (*Clients) template() string { return "clients" }
@@ -41,11 +34,10 @@ type Client struct {
 type ClientDetail struct {
 	Integration
 	Client
-	CreatedBy   string
-	Manageable  bool // the user may rotate its key and revoke it
-	TypedBranch string
-	IsOperator  bool
-	Overlaps    []Option
+	CreatedBy  string
+	Manageable bool // the user may rotate its key and revoke it
+	IsOperator bool
+	Overlaps   []Option
 }
 
 func (*ClientDetail) template() string { return "client" }
@@ -101,7 +93,7 @@ type SingleSignOn struct {
 	Redirect                                       string // the address to register at the provider
 	Name, Issuer, Client, Authority, Scopes, Claim string
 	TypedSecret                                    string
-	FormPost, NoSecret                             bool
+	FormPost                                       bool
 	Groups                                         []RoleGroups
 
 	Active, HasSecret bool // of the stored provider
@@ -115,11 +107,6 @@ type SingleSignOn struct {
 }
 
 func (*SingleSignOn) template() string { return "sso" }
-
-// IsWrong reports whether the form's error or a failed check names the field.
-func (p *SingleSignOn) IsWrong(field string) bool {
-	return p.Integration.IsWrong(field) || slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.Field == field && !f.Warning })
-}
 
 // RoleGroups holds the provider's groups that get a role, one per line.
 type RoleGroups struct{ Role, Text, Groups string }
@@ -138,7 +125,6 @@ type Connectors struct {
 	Waiting    bool   // a change of the settings awaits approval
 	Proposed   uint64 // that version of the settings
 	Tested     *Trial
-	TypedName  string // of a new connector
 }
 
 func (*Connectors) template() string { return "connectors" }

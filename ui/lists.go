@@ -6,11 +6,9 @@ import (
 
 // Lists is the page of screening lists.
 type Lists struct {
-	Form
 	Lists     []List
 	MayImport bool
 	BadRows   *BadRows
-	Name      string      // list name, as typed
 	Ask       *NameSearch // nil if the user may not screen names
 
 	Gate        ListGate
@@ -70,7 +68,6 @@ type ListVersion struct {
 
 // ListDetail is the page of one list, with the changes in its pending version.
 type ListDetail struct {
-	Form
 	List
 	MayChange          bool
 	MayBrowse, MayEdit bool // its entries
@@ -134,7 +131,6 @@ type MatchFactor struct {
 
 // FileScreening is the page for screening a file of customers.
 type FileScreening struct {
-	Form
 	BadRows *BadRows
 }
 
@@ -161,7 +157,6 @@ type UploadStep struct {
 
 // Encodings is the page that asks for the encoding of a list or a file of customers.
 type Encodings struct {
-	Form
 	UploadStep
 	Choices []EncodingChoice
 }
@@ -176,7 +171,6 @@ type EncodingChoice struct {
 
 // Columns is the page that maps the columns of a list or a file of customers.
 type Columns struct {
-	Form
 	UploadStep
 	Columns []ColumnChoice
 	BadRows *BadRows
@@ -227,7 +221,6 @@ type Entry struct{ ID, Name, Aliases, Births, Nationalities, Documents, Programs
 
 // EntryPage shows either an entry, or the form that adds or changes one.
 type EntryPage struct {
-	Form
 	List, ID string // ID is empty for a new entry
 	Entry    *Entry
 	Cells    []EntryCell
@@ -247,7 +240,6 @@ type MonitoredCustomer struct {
 
 // FullRescreening is the page of the rescreening of all customers that follows an upgrade.
 type FullRescreening struct {
-	Form
 	Summary            string
 	Pending            bool // it is due or under way
 	MayStart, MayPause bool

@@ -4,7 +4,6 @@ import "time"
 
 // Models is the page of the cluster's model packs and their migration.
 type Models struct {
-	Form
 	Stage         string // empty if no migration is in progress
 	Summary, Next string
 	Note          string // a recommendation
@@ -69,7 +68,6 @@ type ModelProposal struct {
 
 // Promotion is the page that shows each tenant's dry run before a promotion.
 type Promotion struct {
-	Form
 	Pack     string
 	Revision uint64
 	Proposal *ModelProposal

@@ -6,7 +6,6 @@ import (
 
 // Policy is the page of a tenant's rules or settings.
 type Policy struct {
-	Form
 	Title, Path string
 	Settings    bool
 	MayChange   bool
@@ -18,6 +17,8 @@ type Policy struct {
 	// Base is the version that the draft starts from. Opened means that the user chose it over the active one.
 	Base   uint64
 	Opened bool
+	// IsUnsent is set if the draft has changes that leaving the page would lose.
+	IsUnsent bool
 	// The draft is either a form or a text.
 	Sections []SettingSection
 	Editor   *Editor
@@ -160,8 +161,8 @@ type Difference struct {
 
 // Approvals is the page of everything that awaits four-eyes approval.
 type Approvals struct {
-	Form
 	Requests []Approval
+	Closed   *Trouble // what became of a request that the user has answered too late
 	// MoreCases is the number of further cases, which the page leaves out.
 	MoreCases int
 }

@@ -4,7 +4,6 @@ import "time"
 
 // Queue is the page of cases that await review.
 type Queue struct {
-	Form
 	Tabs              []Link
 	View              string // of the current tab
 	Filters           []Filter
@@ -33,7 +32,6 @@ type QueuedCase struct {
 	Late                bool
 	Owner               string // who has decided or claimed it, or else its assignee
 	Claimed             bool
-	Selected            bool  // for an assignment that was refused
 	Outcome             Badge // of a decided case
 	DecidedAt           time.Time
 }

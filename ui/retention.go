@@ -8,7 +8,6 @@ import (
 
 // Retention is the page of a tenant's retention periods and upcoming deletions.
 type Retention struct {
-	Form
 	Kept     string   // description; empty if nothing is deleted automatically
 	Periods  []Period // values of the form
 	Proposal *Proposal
@@ -18,7 +17,6 @@ type Retention struct {
 	Next     string // link to the next page, if any
 	Holds    []Hold
 	Holder   bool // the user may place legal holds
-	Typed    HoldForm
 	// TakesTwo is set if a second person must approve lifting a hold.
 	TakesTwo bool
 }
@@ -60,9 +58,6 @@ type DueDeletion struct {
 	What            string
 	Held            bool
 }
-
-// HoldForm holds the form values for a new legal hold.
-type HoldForm struct{ Held, Reason, Until string }
 
 // Hold is a legal hold on a person or a session.
 type Hold struct {

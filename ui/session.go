@@ -6,7 +6,6 @@ import (
 
 // Session is the page of one verification.
 type Session struct {
-	Form
 	HasLink           bool // the customer was sent a capture link
 	ID, Customer      string
 	Name, Reference   string
@@ -51,7 +50,6 @@ func (*Session) template() string { return "session" }
 
 // Reopening is a form that takes a session back to review.
 type Reopening struct {
-	Form
 	Task        string // the last part of its path
 	Case        string
 	Title, Text string
@@ -161,7 +159,6 @@ type SessionKind struct {
 
 // Export is the page that downloads the verifications as CSV, and leads to the other exports.
 type Export struct {
-	Form
 	SessionFilter
 	Purposes, Separators []Option
 	MayAudit             bool

@@ -25,6 +25,11 @@ type Shell struct {
 	Help   string // URL of the manual's section about the page, if there is one
 	// NotScreened says why the customers count as not screened. It is empty if they are screened.
 	NotScreened string
+
+	Trouble  *Trouble // why the last request was refused
+	Address  string   // opens the page, if it is the answer to a form
+	HasInput bool     // the page may have to show input that has no field any more
+	Download *Carried // a form that waits to be sent, and responds with a file
 }
 
 // Brand holds an organisation's name and colour.
@@ -58,19 +63,27 @@ type Link struct {
 	Tone          string // of the count
 }
 
-// Form holds the fields common to all forms.
-type Form struct {
-	Key     string // idempotency key, against double submission
-	Trouble *Trouble
+// Carried is a submitted form as hidden fields, with which another page sends it again.
+type Carried struct {
+	Action   string
+	Fields   []Pair
+	HasFiles bool
+	Back     string // the address of the form's own page, if it has one
 }
 
-// SetError sets the error to show when the form is displayed again.
-func (f *Form) SetError(t *Trouble) { f.Trouble = t }
+// Confirmation is the page that asks before a form takes something back.
+type Confirmation struct {
+	Carried             *Carried
+	Title, Text, Button string
+	About               string // what is taken back, if the form says so
+	Reason              *Pair  // the field in which the user must say why, if any
+}
+
+func (*Confirmation) template() string { return "question" }
 
 // Trouble is an error message with advice.
 type Trouble struct {
 	Title, Detail, Next string
-	Field               string // form field at fault, if any
 	Runbook             string // URL of the section that helps, if any
 	Request             string // request ID, as in the node's log
 }
@@ -88,6 +101,7 @@ type MessagePage struct {
 	// Secret is a key, link or signing secret that is shown only here, and works after an approval.
 	Secret  *Pair
 	Profile *Download // of the key
+	Again   *Carried  // a refused form that can be sent again
 }
 
 func (*MessagePage) template() string { return "notice" }

@@ -6,11 +6,9 @@ import (
 
 // SignIn is the sign-in page.
 type SignIn struct {
-	Form
 	Organisation string
 	Tenant       string // empty: the tenant created at setup
 	Next         string // the page originally requested
-	Login        string
 	Provider     string // identity provider's name, if any
 	Passkey      *Passkey
 }
@@ -22,7 +20,6 @@ type Passkey struct{ Options, Ticket string }
 
 // Invitation is the page that an invitation link opens.
 type Invitation struct {
-	Form
 	Organisation, Name string
 	Roles              []string
 	Until              time.Time
@@ -33,7 +30,6 @@ func (*Invitation) template() string { return "invitation" }
 
 // Account is the signed-in user's account page.
 type Account struct {
-	Form
 	Login, Name, Organisation string
 	Roles                     []string
 	Provider                  bool // signs in through an identity provider; nothing can be set here
@@ -66,14 +62,11 @@ type Authenticator struct {
 
 // Staff is the page of a tenant's users.
 type Staff struct {
-	Form
-	People      []Person
-	Next        string // link to the next page, if any
-	Roles       []Option
-	Login, Name string // the invitee's login and name, as typed
-	Branch      string
-	Link        string // new invitation link; shown once
-	For         string // the link's recipient
+	People []Person
+	Next   string // link to the next page, if any
+	Roles  []Option
+	Link   string // new invitation link; shown once
+	For    string // the link's recipient
 }
 
 // Person is a user's row on the staff page.
@@ -90,11 +83,8 @@ func (*Staff) template() string { return "staff" }
 
 // StepUpPage is the step-up authentication page, shown before a submitted form is processed.
 type StepUpPage struct {
-	Form
-	Action   string
-	Fields   []Pair // fields of the pending form
-	First    bool   // no attempt has failed yet
-	Code     bool   // the user has an authenticator
+	Carried  *Carried
+	Code     bool // the user has an authenticator
 	Passkey  *Passkey
 	Provider string // link to authenticate at the identity provider, if the user has one
 }

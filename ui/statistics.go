@@ -9,13 +9,9 @@ type ReportFilter struct {
 	Range, Compared    string // name the range and the previous period
 	Notice             string // says which part of the range was not counted
 	Export             string // address of the CSV file
-	Trouble            *Trouble
 }
 
-// SetError sets the error to show beside the filter.
-func (f *ReportFilter) SetError(t *Trouble) { f.Trouble = t }
-
-// Overview is the page with the main figures of a range. It has only its filter if that was refused.
+// Overview is the page with the main figures of a range.
 type Overview struct {
 	ReportFilter
 	Alarms   []Alarm
@@ -97,7 +93,6 @@ type TableRow struct {
 
 // Tariff is the form for the prices from which costs are estimated.
 type Tariff struct {
-	Form
 	Fields  []TariffField
 	MayEdit bool
 }

@@ -4,7 +4,6 @@ import "time"
 
 // Trust is the page of the trust store.
 type Trust struct {
-	Form
 	MayChange    bool
 	By, Approver string
 	Approved     time.Time
@@ -15,10 +14,6 @@ type Trust struct {
 	CSCAs        int // of all countries
 	Countries    []TrustCountry
 	Pending      *TrustChange
-	// RootSHA256, Wallet and UIDAI keep the input of a refused import.
-	RootSHA256 string
-	Wallet     string
-	UIDAI      bool
 }
 
 func (*Trust) template() string { return "trust" }

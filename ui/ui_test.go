@@ -21,7 +21,7 @@ func every() []Page {
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
 		&Columns{}, &Encodings{}, &FileSummary{}, &Entries{}, &EntryPage{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{},
-		&Customers{}}
+		&Customers{}, &Confirmation{}}
 }
 
 const hostile = `"'><script>alert(1)</script><img src=x onerror=alert(1)>{{.}}&lt;`

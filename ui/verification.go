@@ -2,12 +2,9 @@ package ui
 
 import "time"
 
-// FormValue is a form field with what was typed into it, and the mistake that is shown beside it.
-type FormValue struct{ Name, Value, Error string }
-
 // FileField is the form field for one evidence slot.
 type FileField struct {
-	FormValue
+	Name               string
 	Label, Icon, Hint  string
 	Required, Multiple bool
 	Camera             string // the fields with the same value start with the same camera; empty if the file is no photo
@@ -17,10 +14,9 @@ type FileField struct {
 
 // ConsentForm holds the fields with which staff record a consent.
 type ConsentForm struct {
-	Consent, Version, Channel, When, Day FormValue
-	Channels                             []Option
-	Versions                             []ConsentVersion
-	Other                                FormValue // a version that is not among them; has no name if the tenant refuses those
+	Channels   []Option
+	Versions   []ConsentVersion
+	TakesOther bool // a version that is not among them can be typed
 }
 
 // ConsentVersion is a version of the consent text. It has no texts if the bank keeps them elsewhere.
@@ -34,23 +30,20 @@ type ConsentText struct{ Language, Text string }
 
 // NewVerification is the form with which staff upload a customer's pictures, or send the customer a link.
 type NewVerification struct {
-	Form
-	Kind                                   SessionKind
-	Kinds                                  []Option
-	Reference, ExpectedName, ExpectedBirth FormValue
+	Kind  SessionKind
+	Kinds []Option
 	ConsentForm
-	Lives    []Option // how long a link may be valid; if set, the form sends a link in place of files
-	Files    []FileField
-	Chip     FileField
-	Attended FormValue
-	Formats  string
+	Lives     []Option // how long a link may be valid; if set, the form sends a link in place of files
+	Files     []FileField
+	Chip      FileField
+	MayAttend bool
+	Formats   string
 }
 
 func (*NewVerification) template() string { return "verification" }
 
 // Progress is the page of an uploaded verification: it waits, asks for pictures, or has the result.
 type Progress struct {
-	Form
 	CheckReference       bool // as of a Session
 	ID                   string
 	Name, Reference      string
@@ -65,7 +58,7 @@ type Progress struct {
 	Formats              string
 	Expires              time.Time
 	Seen                 string       // the revision of the evidence that the form was made for
-	Attended             FormValue    // has no name if the statement cannot be made
+	MayAttend            bool         // the user can state that the customer is with them
 	Consent              *ConsentForm // set if the customer has not consented yet
 	MayWaive             bool         // unusable pictures can be left to a reviewer
 	Capture              *Capture

@@ -3,10 +3,10 @@
 import "./keys";
 import { begin } from "./clock";
 import "./camera";
-import "./carry";
 import "./copy";
 import "./draft";
 import "./fill";
+import "./forms";
 import "./page";
 import "./passkey";
 import "./picture";

@@ -1,4 +1,5 @@
 import { begin } from "./clock";
+import { hasFile, textOf } from "./forms";
 import { say } from "./say";
 
 const lost = "No node answers. What you see may have changed since.";
@@ -24,7 +25,8 @@ function load(url: string, form?: URLSearchParams, refresh = false): Promise<XML
 function show(x: XMLHttpRequest): void {
   document.title = x.response.title;
   document.body.replaceWith(document.adoptNode(x.response.body));
-  if (x.status < 400 && x.responseURL !== location.href) history.pushState(null, "", x.responseURL); // else it is this page again
+  const address = new URL(document.getElementById("main")?.dataset.address ?? x.responseURL, location.href).href;
+  if (x.status < 400 && address !== location.href) history.pushState(null, "", address); // else it is this page again
   begin();
   scrollTo(0, 0);
   document.querySelector<HTMLElement>("#trouble, [autofocus], #main")?.focus({ preventScroll: true });
@@ -36,14 +38,14 @@ addEventListener("popstate", (e) => {
 
 addEventListener("submit", async (e) => {
   const form = e.target as HTMLFormElement;
-  if (!("keep" in form.dataset)) return;
+  if (!("keep" in form.dataset) || hasFile(form)) return;
   e.preventDefault();
   if (form.ariaBusy) return; // pressed twice
   const button = (e as SubmitEvent).submitter;
   const data = new FormData(form, button);
   form.ariaBusy = "true";
   try {
-    show(await load(button?.getAttribute("formaction") ?? form.action, new URLSearchParams(data as unknown as Record<string, string>)));
+    show(await load(button?.getAttribute("formaction") ?? form.action, textOf(data)));
   } catch (x) {
     form.ariaBusy = null;
     const out = (x as XMLHttpRequest).status === 401;

@@ -42,7 +42,7 @@ func (p *person) requestRoute(t testing.TB, r access.Route, ids map[string]strin
 	case "openCustomer", "downloadAttachment":
 		return p.get(t, path+"?purpose=review")
 	case "addAttachment":
-		return p.upload(t, "POST", path, uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "x", "file": "%PDF-1.7"}))
+		return p.upload(t, "POST", path, uploadForm(t, map[string]string{"key": "k", "purpose": "review", "title": "x", "file": "%PDF-1.7"}))
 	}
 	if r.Method == "GET" {
 		return p.get(t, path)

@@ -27,7 +27,7 @@ func (v *requestContext) showAccount() error {
 	if err != nil {
 		return err
 	}
-	p, err := v.accountPage(v.who, l, "")
+	p, err := v.accountPage(v.who, l, v.typed("ticket"))
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (v *requestContext) accountPage(who access.Caller, l *staff.Login, ticket s
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Account{Form: newForm(), Login: a.Login, Name: a.Name, Organisation: a.Organisation, Roles: roleNames(a.Roles), Provider: a.Provider,
+	p := &ui.Account{Login: a.Login, Name: a.Name, Organisation: a.Organisation, Roles: roleNames(a.Roles), Provider: a.Provider,
 		New: l.Unset, Fresh: l.Unset || l.HasRecentStepUp(v.Now()), Password: a.Password, Codes: a.Codes, Logins: a.Logins}
 	for _, k := range a.Passkeys {
 		p.Passkeys = append(p.Passkeys, ui.OwnPasskey{ID: k.ID, Name: k.Name, Host: k.Host, Since: k.Since})
@@ -106,23 +106,13 @@ func qrCodePath(text string) (path string, size int, err error) {
 
 // changeAccount runs do, which changes how the user signs in, and shows the updated account.
 func (v *requestContext) changeAccount(do func(l *staff.Login) (in *staff.SignInResult, codes []string, err error)) error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	l, err := v.currentLogin()
 	if err != nil {
 		return err
 	}
 	in, codes, err := do(l)
 	if err != nil {
-		p, failed := v.accountPage(v.who, l, v.r.PostForm.Get("ticket"))
-		if failed != nil {
-			return err
-		}
-		if typed := v.r.PostForm.Get("login"); typed != "" {
-			p.Login = typed
-		}
-		return &formError{"Your account", p, err}
+		return err
 	}
 	who := v.who
 	if in != nil { // the browser gets a new login

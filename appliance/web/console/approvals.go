@@ -19,21 +19,13 @@ import (
 
 const approvalsPath = "/console/approvals"
 
-// pageAfterApproval returns the approvals page if the form came from there, and otherwise the request's own page.
-func (v *requestContext) pageAfterApproval(own string) string {
-	if v.r.PostForm.Get("back") == "approvals" {
-		return approvalsPath
-	}
-	return own
-}
-
 func (v *requestContext) showApprovals() error {
 	all, err := v.Approvals.List(v.ctx(), v.who)
 	if err != nil {
 		return err
 	}
-	p := &ui.Approvals{Form: newForm()}
-	if p.Trouble, err = v.closedRequest(); err != nil {
+	p := &ui.Approvals{}
+	if p.Closed, err = v.closedRequest(); err != nil {
 		return err
 	}
 	var sessions []string

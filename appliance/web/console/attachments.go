@@ -3,18 +3,19 @@ package console
 import (
 	"cmp"
 	"crypto/rand"
+	"errors"
 	"io"
+	"net/http"
+	"slices"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
-	"gatehouse/store/id"
 	"gatehouse/ui"
 )
 
-// attachments returns the card of a person's attachments. New ones go to the session to, and the forms lead back to a
-// case, or else to the profile.
+// attachments returns the card of a person's attachments. New ones go to the session to.
 func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*ui.Attachments, error) {
-	card := &ui.Attachments{Session: to, Case: ofCase, Purpose: cmp.Or(v.who.Purpose, "review"), MayRemove: v.mayOpen("removeAttachment"), Key: rand.Text()}
+	card := &ui.Attachments{Session: to, Case: ofCase, Purpose: cmp.Or(v.who.Purpose, "review"), MayRemove: v.mayOpen("removeAttachment")}
 	if v.who.Test != "" || !v.mayOpen("addAttachment") {
 		card.Session = ""
 	}
@@ -39,62 +40,52 @@ func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*u
 	return card, err
 }
 
-// addAttachment streams the form's file, which is its last field, because a recording does not fit into memory.
+// addAttachment streams the form's file, because a recording does not fit into memory. The fields that describe it precede it.
 func (v *requestContext) addAttachment() error {
-	const maxFields = 16
-	form, err := v.r.MultipartReader()
+	if err := v.requirePurpose(v.typed("purpose")); err != nil {
+		return err
+	}
+	parts, err := v.r.MultipartReader()
 	if err != nil {
 		return problem.New(problem.BadMediaType, "the body must be multipart/form-data")
 	}
-	fields := &upload{parts: map[string][]byte{}}
-	for range maxFields {
-		part, err := form.NextPart()
+	for {
+		part, err := parts.NextPart()
 		if err != nil {
-			break
+			return cmp.Or(v.form.Finish(), error(problem.New(problem.BadValue, "choose a file").WithField("file")))
 		}
 		if part.FormName() == "file" {
-			return v.attach(fields, part)
-		}
-		if fields.parts[part.FormName()], err = io.ReadAll(io.LimitReader(part, maxUploadText)); err != nil {
-			break
+			return v.attach(part)
 		}
 	}
-	return problem.New(problem.Malformed, "the form has come without a file").WithAdvice("choose the file again")
 }
 
-func (v *requestContext) attach(form *upload, file io.Reader) error {
-	if form.text("key") == "" {
-		return problem.New(problem.BadValue, "the form has no idempotency key").WithAdvice("send it again")
-	}
-	if err := v.requirePurpose(form.text("purpose")); err != nil {
-		return err
-	}
-	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), customers.AttachmentInfo{
-		Name:           form.text("name"),
-		Internal:       form.text("internal") != "",
-		Disclose:       form.text("disclose") != "",
-		IdempotencyKey: form.text("key"),
+func (v *requestContext) attach(file io.Reader) error {
+	_, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), customers.AttachmentInfo{
+		Name:           v.typed("title"),
+		Internal:       v.typed("internal") != "",
+		Disclose:       v.typed("disclose") != "",
+		IdempotencyKey: cmp.Or(v.typed("key"), rand.Text()),
 		IsOfForm:       true,
 	}, file)
-	return v.afterAttachment(a, form.text("case"), "attached", err)
+	if p, isProblem := errors.AsType[*problem.Problem](err); isProblem && p.Kind.Status() < http.StatusInternalServerError {
+		isAboutFile := slices.Contains([]problem.Kind{problem.BadMediaType, problem.TooLarge, problem.NotAPicture}, p.Kind)
+		if isAboutFile {
+			p.Field = "file"
+		} else if p.Field == "name" { // on a case, that is the customer's
+			p.Field = "title"
+		}
+	}
+	if err == nil {
+		v.keepInput("title", "internal", "disclose", "file")
+	}
+	return v.back("attached", err)
 }
 
 func (v *requestContext) removeAttachment() error {
-	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
-		return err
-	}
-	a, err := v.Subjects.RemoveAttachment(v.ctx(), v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
-	return v.afterAttachment(a, v.r.PostForm.Get("case"), "attachment-removed", err)
-}
-
-func (v *requestContext) afterAttachment(a *customers.Attachment, ofCase, done string, err error) error {
-	switch {
-	case err != nil:
-		return err
-	case id.Check(id.Case, ofCase) == nil:
-		return v.redirect("/console/cases/"+ofCase, "done", done)
-	}
-	return v.backToCustomer(a.Session.Subject, done, nil)
+	_, err := v.Subjects.RemoveAttachment(v.ctx(), v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
+	v.keepInput("confirm")
+	return v.back("attachment-removed", err)
 }
 
 func (v *requestContext) downloadAttachment() error {

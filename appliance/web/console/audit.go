@@ -20,7 +20,7 @@ const eventsPerPage = 50
 
 func (v *requestContext) showAudit() error {
 	in := v.r.URL.Query()
-	p := &ui.Audit{Form: newForm(), Session: in.Get("session"), Subject: in.Get("subject"), Object: in.Get("object"),
+	p := &ui.Audit{Session: in.Get("session"), Subject: in.Get("subject"), Object: in.Get("object"),
 		Actor: strings.TrimSpace(in.Get("actor")), After: in.Get("after"), Before: in.Get("before"), Log: in.Get("log"), MayExport: v.mayOpen("exportLog")}
 	p.Actions = []ui.Option{{Text: "Any"}}
 	for _, a := range audit.Actions() {
@@ -32,7 +32,7 @@ func (v *requestContext) showAudit() error {
 		p.Logs = selectOption(p.Log, ui.Option{Text: "Organisation"}, ui.Option{Value: "system", Text: "Cluster"})
 	}
 	if err := v.searchAudit(p, in); err != nil {
-		return &formError{"Audit log", p, err}
+		return err
 	}
 	return v.render("Audit log", p)
 }

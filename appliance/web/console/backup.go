@@ -26,7 +26,7 @@ func (v *requestContext) backupsPage() (*ui.Backups, error) {
 		return nil, err
 	}
 	both := v.Backup.Status()
-	p := &ui.Backups{Form: newForm(), Enabled: both.Worst().Target != "", Platform: platform, MayChange: v.mayOpen("enableBackup")}
+	p := &ui.Backups{Enabled: both.Worst().Target != "", Platform: platform, MayChange: v.mayOpen("enableBackup")}
 	p.TakesTwo = v.takesTwo()
 	if !platform {
 		return p, nil
@@ -103,28 +103,20 @@ func backupAdvice(failure string) string {
 	return "Check that every node can write to both destinations, and that they have free space. The backup then continues by itself."
 }
 
-// finishBackupAction redirects to the backups or, if err is not nil, shows them with the error.
-func (v *requestContext) finishBackupAction(err error, done string) error {
-	if err == nil {
-		return v.redirect(backupsPath, "done", done)
-	}
-	return refuseForm(backupsTitle, v.backupsPage, err)
-}
-
 func (v *requestContext) runBackup() error {
-	return v.finishBackupAction(v.Backup.RunNow(v.ctx(), v.who), "backup-run")
+	return v.back("backup-run", v.Backup.RunNow(v.ctx(), v.who))
 }
 
 func (v *requestContext) disableBackup() error {
 	which := v.r.PostForm.Get("which")
 	if which != "all" && which != "second" {
-		return v.finishBackupAction(problem.New(problem.BadValue, "confirm which backup is to be stopped").WithField("which"), "")
+		return problem.New(problem.BadValue, "choose which backup is to be stopped").WithField("which")
 	}
-	return v.finishBackupAction(v.Backup.Disable(v.ctx(), v.who, which == "second"), "backup-disabled")
+	return v.back("backup-disabled", v.Backup.Disable(v.ctx(), v.who, which == "second"))
 }
 
 func (v *requestContext) changeBackupSecret() error {
-	return v.finishBackupAction(v.Backup.ChangeSecret(v.ctx(), v.who, v.r.PostForm.Get("secret")), "backup-secret")
+	return v.back("backup-secret", v.Backup.ChangeSecret(v.ctx(), v.who, v.r.PostForm.Get("secret")))
 }
 
 // makeBackupSecret shows a new recovery secret. Nothing is stored, or changed until somebody enters it.
@@ -140,7 +132,7 @@ func (v *requestContext) showBackupSetup() error {
 	if err := v.requireRecentAuth(); err != nil { // ask before the secrets are typed
 		return err
 	}
-	p := &ui.BackupSetup{Form: newForm(), Second: v.r.URL.Query().Has("second")}
+	p := &ui.BackupSetup{Second: v.r.URL.Query().Has("second")}
 	current := v.backupInSlot(p.Second)
 	p.Replaces, p.Target, p.Keys = current.Target, current.Target, current.Keys
 	return v.render(backupSetupTitle, p)
@@ -154,22 +146,24 @@ func (v *requestContext) backupInSlot(second bool) archiver.Status {
 }
 
 func (v *requestContext) enableBackup() error {
-	text := func(name string) string { return strings.TrimSpace(v.r.PostForm.Get(name)) }
-	p := &ui.BackupSetup{Form: newForm(), Second: text("second") != "", Target: text("target"), Keys: text("keys"), TargetKey: text("target.key"),
-		KeysKey: text("keys.key"), Authority: text("authority"), TLS12: text("tls12") != ""}
-	p.Replaces = v.backupInSlot(p.Second).Target
-	if p.Target == "" || p.Keys == "" {
-		empty := map[bool]string{true: "target", false: "keys_target"}[p.Target == ""]
-		return &formError{backupSetupTitle, p, problem.New(problem.BadValue, "enter a destination for the data, and one for the keys").WithField(empty)}
-	}
 	location := func(name string) backup.Location {
-		return backup.Location{Address: text(name), Access: backup.Credentials{Key: text(name + ".key"), Secret: text(name + ".secret")},
-			Authority: p.Authority, AllowTLS12: p.TLS12}
+		return backup.Location{
+			Address:    v.typed(name),
+			Access:     backup.Credentials{Key: v.typed(name + ".key"), Secret: v.typed(name + ".secret")},
+			Authority:  v.typed("authority"),
+			AllowTLS12: v.typed("tls12") != "",
+		}
 	}
-	unasked, err := v.Backup.Enable(v.ctx(), v.who, archiver.Targets{Data: location("target"), Keys: location("keys")}, text("secret"), p.Second)
+	for _, field := range []string{"target", "keys"} {
+		if v.typed(field) == "" {
+			return problem.New(problem.BadValue, "enter a destination for the data, and one for the keys").WithField(field)
+		}
+	}
+	targets := archiver.Targets{Data: location("target"), Keys: location("keys")}
+	unasked, err := v.Backup.Enable(v.ctx(), v.who, targets, v.typed("secret"), v.typed("second") != "")
 	switch {
 	case err != nil:
-		return &formError{backupSetupTitle, p, err}
+		return err
 	case len(unasked) > 0:
 		return v.redirect(backupsPath, "done", "backup-unchecked")
 	}

@@ -85,9 +85,9 @@ func (v *requestContext) blockedViews(rows []*command.Blocked, reasons map[strin
 }
 
 func (v *requestContext) showBlocking() error {
-	u := &upload{parts: map[string][]byte{"from": []byte(v.r.URL.Query().Get("from"))}}
-	p := blockingPage(u)
-	if from := u.text("from"); id.Check(id.Session, from) == nil || id.Check(id.Subject, from) == nil {
+	from := strings.TrimSpace(v.r.URL.Query().Get("from"))
+	p := &ui.Blocking{From: from}
+	if id.Check(id.Session, from) == nil || id.Check(id.Subject, from) == nil {
 		labels, err := v.Subjects.Labels(v.ctx(), v.who, "blocklist", from)
 		if err != nil {
 			return err
@@ -98,10 +98,6 @@ func (v *requestContext) showBlocking() error {
 	return v.render(blockingTitle, p)
 }
 
-func blockingPage(u *upload) *ui.Blocking {
-	return &ui.Blocking{Form: u.form(), From: u.value("from"), Face: u.file("face"), Reason: u.value("reason")}
-}
-
 func (v *requestContext) addBlocked() error {
 	u := v.receiveUpload([]string{"from", "reason"}, []string{"face"})
 	defer u.release()
@@ -109,7 +105,7 @@ func (v *requestContext) addBlocked() error {
 		v.blockFrom(u)
 	}
 	if err := u.err(); err != nil {
-		return &formError{blockingTitle, blockingPage(u), err}
+		return err
 	}
 	return v.redirect(blocklistPath, "done", "entry-added")
 }
@@ -131,11 +127,7 @@ func (v *requestContext) blockFrom(u *upload) {
 	if u.err() != nil {
 		return
 	}
-	idem, err := v.uploadKey(u)
-	if err == nil {
-		err = v.Alone(v.who, v.r, func() error { _, err := v.Faces.Block(v.ctx(), v.who, probe, reason, idem); return err })
-	}
-	u.blame(field, err)
+	u.blame(field, v.Alone(v.who, v.r, func() error { _, err := v.Faces.Block(v.ctx(), v.who, probe, reason, v.idem); return err }))
 }
 
 // sessionOf returns the session that an ID stands for: for a customer, the one that their identity is from.
@@ -174,7 +166,7 @@ func removalReasons(chosen string) []ui.Option {
 
 func (v *requestContext) unblockingPage() (*ui.Unblocking, error) {
 	v.setBlocklistPurpose()
-	p := &ui.Unblocking{Form: newForm(), Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons(v.r.PostForm.Get("reason"))}
+	p := &ui.Unblocking{Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons("")}
 	p.TakesTwo = v.takesTwo()
 	row, reason, err := v.Faces.GetBlocked(v.ctx(), v.who, p.Entry.ID)
 	if errors.Is(err, problem.New(problem.Damaged, "")) { // it must be possible to remove a damaged entry
@@ -201,11 +193,7 @@ func (v *requestContext) showUnblocking() error {
 func (v *requestContext) removeBlocked() error {
 	reason := v.r.PostForm.Get("reason")
 	if !anyChosen(removalReasons(reason)) {
-		p, err := v.unblockingPage()
-		if err != nil {
-			return err
-		}
-		return &formError{unblockingTitle, p, problem.New(problem.BadValue, "choose a reason for the removal").WithField("reason")}
+		return problem.New(problem.BadValue, "choose a reason for the removal").WithField("reason")
 	}
 	if _, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), reason); err != nil {
 		return err

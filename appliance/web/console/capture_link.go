@@ -32,12 +32,12 @@ func parseLinkLife(seconds string) (time.Duration, error) {
 	return time.Duration(n) * time.Second, nil
 }
 
-func (v *requestContext) sendLinkPage(u *upload) (*ui.NewVerification, error) {
-	p, err := v.newVerificationPage(u)
+func (v *requestContext) sendLinkPage() (*ui.NewVerification, error) {
+	p, err := v.newVerificationPage()
 	if err != nil {
 		return nil, err
 	}
-	p.Lives = linkLives(u.text("expires_in"))
+	p.Lives = linkLives("")
 	return p, nil
 }
 
@@ -47,7 +47,7 @@ func (v *requestContext) startWithLink() error {
 	defer u.release()
 	started, err := v.createWithLink(u)
 	if err != nil {
-		return refuseForm(newVerificationTitle, func() (*ui.NewVerification, error) { return v.sendLinkPage(u) }, err)
+		return err
 	}
 	return v.redirect(progressPath(started))
 }
@@ -57,18 +57,14 @@ func (v *requestContext) createWithLink(u *upload) (string, error) {
 		return "", err
 	}
 	r := v.sessionRequest(u, api.SessionRequest{Capture: &api.CaptureRequest{}})
-	if len(u.mistakes) > 0 {
+	if len(v.mistakes) > 0 {
 		return "", problem.New(problem.BadValue, "no link was created").WithAdvice("correct the marked fields")
 	}
 	life, err := parseLinkLife(u.text("expires_in"))
 	if err := errors.Join(u.err(), err); err != nil {
 		return "", err
 	}
-	idem, err := v.uploadKey(u)
-	if err != nil {
-		return "", err
-	}
-	made, _, err := v.Capture.Create(v.ctx(), v.who, r, life, idem)
+	made, _, err := v.Capture.Create(v.ctx(), v.who, r, life, v.idem)
 	if err != nil {
 		return "", err
 	}
@@ -84,11 +80,7 @@ func (v *requestContext) issueLink() error {
 	if err != nil {
 		return err
 	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	if _, err := v.Capture.Issue(v.ctx(), v.who, id, life, session.Journey{}, idem); err != nil {
+	if _, err := v.Capture.Issue(v.ctx(), v.who, id, life, session.Journey{}, v.idem); err != nil {
 		return err
 	}
 	return v.redirect(progressPath(id))

@@ -1,15 +1,12 @@
 package console
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/records"
@@ -23,6 +20,7 @@ func (v *requestContext) claimCase() error {
 	if err != nil {
 		return err
 	}
+	v.keepInput()
 	return v.redirect("/console/cases/" + c.ID)
 }
 
@@ -30,6 +28,7 @@ func (v *requestContext) releaseCase() error {
 	if _, err := v.Reviews.Release(v.ctx(), v.who, v.r.PathValue("case"), v.idem); err != nil {
 		return err
 	}
+	v.keepInput()
 	return v.redirect("/console/queue", "done", "released")
 }
 
@@ -54,6 +53,7 @@ func (v *requestContext) showReopened(c *review.Case, done string) error {
 	if v.r.PostForm.Get("then") == "take" {
 		_, _ = v.Reviews.Claim(v.ctx(), v.who, c.ID, nil) // if that fails, the page says who has it, or offers it
 	}
+	v.keepInput("note")
 	return v.redirect("/console/cases/"+c.ID, "done", done)
 }
 
@@ -61,29 +61,32 @@ func (v *requestContext) withdrawVote() error {
 	of := v.r.PathValue("case")
 	c, err := v.Reviews.WithdrawVote(v.ctx(), v.who, of, v.idem)
 	if err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
+	v.keepInput()
 	return v.redirect("/console/cases/"+c.ID, "done", "vote-withdrawn")
 }
 
 // enterIdentity records and screens the identity that the user has typed.
 func (v *requestContext) enterIdentity() error {
 	of := v.r.PathValue("case")
-	typed := records.Identity(v.typedIdentity())
-	typed.Birth = directory.ISODate(typed.Birth)
+	typed := records.Identity{Name: v.typed("name"), Birth: directory.ISODate(v.typed("birth_date")), Number: v.typed("document_number")}
 	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, v.idem) })
 	switch {
 	case err != nil:
-		return v.caseFormError(of, err)
+		return err
 	case c.Desk == state.QueueCompliance && !v.who.HasRole(access.Compliance):
 		if err := v.saveTypedNote(of); err != nil {
-			return v.caseFormError(of, err)
+			return err
 		}
+		v.keepInput(append(identityFields(), "note")...)
 		return v.redirect("/console/queue", "done", escalate, "case", of)
 	}
-	v.r.PostForm.Del("name") // closes the identity's form
-	return v.returnToCase(of, "identified")
+	v.keepInput(identityFields()...)
+	return v.back("identified", nil)
 }
+
+func identityFields() []string { return []string{"name", "birth_date", "document_number"} }
 
 // saveTypedNote saves the note of the decision's form, if there is one, when the case leaves the user's hands.
 func (v *requestContext) saveTypedNote(of string) error {
@@ -98,20 +101,15 @@ func (v *requestContext) saveTypedNote(of string) error {
 	return err
 }
 
-func (v *requestContext) typedIdentity() ui.Identity {
-	in := v.r.PostForm
-	return ui.Identity{Name: in.Get("name"), Birth: in.Get("birth_date"), Number: in.Get("document_number")}
-}
-
 // noteCase saves the note of the decision's form without deciding.
 func (v *requestContext) noteCase() error {
 	of := v.r.PathValue("case")
 	c, err := v.Reviews.AddNote(v.ctx(), v.who, of, v.r.PostForm.Get("note"), v.idem)
 	if err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
-	v.r.PostForm.Del("note")
-	return v.returnToCase(c.ID, "noted")
+	v.keepInput("note")
+	return v.redirect("/console/cases/"+c.ID, "done", "noted")
 }
 
 // addAssignees adds the colleagues to whom the user can assign a case.
@@ -135,19 +133,13 @@ func (v *requestContext) assignCase() error {
 		err = v.saveTypedNote(of)
 	}
 	if err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
+	v.keepInput("note", "assignee")
 	if c.Assignee != "" && c.Assignee != v.who.Client {
 		return v.redirect("/console/queue", "done", "assigned", "case", c.ID)
 	}
-	v.r.PostForm.Del("note")
-	return v.returnToCase(c.ID, "reassigned")
-}
-
-// stepKey returns the idempotency key of a further command that one form causes.
-func (v *requestContext) stepKey(step string) (*proposal.Idempotency, error) {
-	key := fmt.Sprintf("%x", sha256.Sum256([]byte(step+"\n"+v.r.PostForm.Get("key"))))
-	return v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256([]byte(v.r.URL.Path+"\n"+v.r.PostForm.Encode())))
+	return v.redirect("/console/cases/"+c.ID, "done", "reassigned")
 }
 
 // maxBlockReason is the API's limit for the reason of a blocklist entry, in characters.
@@ -161,8 +153,9 @@ func (v *requestContext) blockFace() error {
 		return err
 	}
 	if err := v.addToBlocklist(c, strings.TrimSpace(v.r.PostForm.Get("note"))); err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
+	v.keepInput("note")
 	return v.redirect("/console/cases/"+c.ID, "done", "blocked", "case", c.ID)
 }
 

@@ -12,7 +12,6 @@ import (
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
-	"gatehouse/ui"
 )
 
 // The decisions that the form of a case can lead to.
@@ -23,19 +22,21 @@ const (
 	askAgain = question.Again
 )
 
-// decideCase decides a case and, if requested, claims the next one. If the decision is refused, it shows the
-// form again with the user's input.
+// decideCase decides a case and, if requested, claims the next one.
 func (v *requestContext) decideCase() error {
 	of, in := v.r.PathValue("case"), v.r.PostForm
+	if err := v.checkNothingPending(); err != nil {
+		return err
+	}
 	done, reason := v.submittedDecision()
 	if done == reject && in.Has("blocklist") {
 		if err := v.checkBlockOnReject(of); err != nil {
-			return v.caseFormError(of, err)
+			return err
 		}
 	}
 	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.applyDecision(of, done, reason) })
 	if err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
 	if c.State == state.CaseOpen && (done == approve || done == reject) {
 		done = "voted"
@@ -46,7 +47,7 @@ func (v *requestContext) decideCase() error {
 	if done == reject && in.Has("blocklist") {
 		// The note stays with the case: it may name the person, and the entry outlives their erasure.
 		if err := v.addToBlocklist(c, wording.Step(state.StepDecide, state.Rejected, reason)); err != nil {
-			return v.caseFormError(of, err) // the page shows the rejection, and offers the blocklist again
+			return err // the page shows the rejection, and offers the blocklist again
 		}
 		done = "blocked"
 	}
@@ -61,6 +62,29 @@ func (v *requestContext) decideCase() error {
 		return err
 	}
 	return v.redirect("/console/cases/"+next.ID, "done", done, "case", of)
+}
+
+// checkNothingPending refuses a decision while the page has input that only another button saves.
+func (v *requestContext) checkNothingPending() error {
+	for _, field := range append(v.form.Edits(), identityFields()...) {
+		var text string
+		switch kind, _, _ := strings.Cut(field, "."); {
+		case !v.form.Edited(field):
+			continue
+		case slices.Contains(identityFields(), field):
+			text = "This correction is not saved or screened yet. Choose “Save and screen”, or undo it."
+		case kind == "rationale":
+			text = "This judgement is not recorded yet. Choose “True match” or “False positive”, or clear it."
+		case field == "title" || field == "file":
+			text = "This is not attached yet. Choose “Attach”, or clear it."
+		case field == "assignee":
+			text = "This assignment is not saved yet. Choose “Assign”, or undo it."
+		default:
+			continue
+		}
+		return problem.New(problem.BadValue, "%s", text).WithField(field).WithHeading("The case was not decided")
+	}
+	return nil
 }
 
 // checkBlockOnReject returns an error if the user could reject a case but not block its face, so that the form is
@@ -146,57 +170,6 @@ func whileClaimed[T any](v *requestContext, of string, do func() (*T, error)) (*
 		return nil, problem.New(problem.CaseClosed, "the case has changed since you opened it").WithAdvice("look at it again, then decide")
 	}
 	return do()
-}
-
-// caseFormError returns an error that shows the case form again, with the user's input and the cause.
-func (v *requestContext) caseFormError(of string, cause error) error {
-	p, err := v.typedCasePage(of)
-	if errors.Is(err, problem.New(problem.NotFound, "")) {
-		return err
-	}
-	if err != nil {
-		return cause
-	}
-	return &formError{"Case", p, cause}
-}
-
-// typedCasePage builds the page of a case with what the user has entered in the submitted form.
-func (v *requestContext) typedCasePage(of string) (*ui.Case, error) {
-	c, err := v.Reviews.Get(v.ctx(), v.who, of)
-	if err != nil {
-		return nil, err
-	}
-	p, err := v.casePage(c)
-	if err != nil {
-		return nil, err
-	}
-	in := v.r.PostForm
-	p.Note, p.Diligence = in.Get("note"), in.Get("due_diligence")
-	p.Blocking = in.Has("blocklist")
-	for i := range p.Groups {
-		p.Groups[i].Rationale = in.Get("rationale." + p.Groups[i].ID)
-	}
-	if in.Has("name") {
-		p.Identity, p.Typing = v.typedIdentity(), true
-	}
-	return p, nil
-}
-
-// returnToCase shows a case after an action that was sent with the decision's form. If that form holds other text,
-// the page is built with it, where a redirect would lose it.
-func (v *requestContext) returnToCase(of, done string) error {
-	in := v.r.PostForm
-	for name := range in {
-		kind, _, _ := strings.Cut(name, ".")
-		if slices.Contains([]string{"note", "due_diligence", "rationale", "answer", "earlier_holder"}, kind) && in.Get(name) != "" {
-			p, err := v.typedCasePage(of)
-			if err != nil {
-				return err
-			}
-			return v.render("Case", p)
-		}
-	}
-	return v.redirect("/console/cases/"+of, "done", done)
 }
 
 // caseFlash returns the message after an action on a case, or "". It names the case, because the page may show the next one.

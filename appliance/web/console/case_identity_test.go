@@ -45,7 +45,8 @@ func TestEnterIdentity(t *testing.T) {
 	has(p.post(t, at+"/decide", approval).want(t, 409).page, "The customer was not screened")
 	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12/08/1974")).want(t, 400).page, `value="Anna &lt;b&gt;Eriksson"`, "date of birth must be",
 		"half a thought</textarea>")
-	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12.08.1974")).want(t, 200).page, "half a thought</textarea>")
+	has(p.submit(t, p.get(t, at).form(t, "/identity").with("name", "Anna <b>Eriksson", "birth_date", "12.08.1974", "document_number", "L898902C3",
+		"note", "half a thought")).want(t, 200).page, "half a thought</textarea>")
 	page := p.get(t, at).want(t, 200).page
 	has(page, "<bdi>Anna &lt;b&gt;Eriksson</bdi>, born 12 Aug 1974", "typed by <bdi>Rita Meyer</bdi>")
 	if strings.Contains(page, "Not screened.") {

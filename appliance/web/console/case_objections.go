@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
@@ -48,7 +49,7 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 	p.NeedsTwo, p.NeedsCompliance = verdict.People == person.TwoPeople, verdict.OfCompliance
 	if asksForEarlierHolder(verdict) {
 		p.EarlierHolders = verdict.EarlierHolders
-		p.HolderAnswers = earlierHolderOptions(v.r.PostForm.Get("earlier_holder"))
+		p.HolderAnswers = labelOptions("", wording.EarlierHolders())[1:]
 	}
 	if first := c.Accepting(); first != nil && c.State == state.CaseOpen {
 		p.FirstApprover = v.actorName(first.By.GetId())

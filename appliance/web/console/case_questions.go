@@ -47,13 +47,6 @@ func hasClearedAlerts(p *ui.Case, c *review.Case, r *screening.Result) bool {
 	return slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Judged == screening.Other })
 }
 
-func earlierHolderOptions(chosen string) (all []ui.Option) {
-	for _, answer := range wording.EarlierHolders() {
-		all = append(all, ui.Option{Value: answer.Code, Text: answer.Text, Chosen: answer.Code == chosen})
-	}
-	return all
-}
-
 // checkAllAsked returns an error if an objection has come up since the submitted form was shown, or if the form does not say
 // what an earlier holder was.
 func (v *requestContext) checkAllAsked(of string) error {
@@ -81,36 +74,36 @@ func (v *requestContext) checkAllAsked(of string) error {
 
 // addQuestions adds the questions of a claimed case, and the outcomes that the user can choose without answering them.
 func (v *requestContext) addQuestions(p *ui.Case, s *session.Session, c *review.Case) {
-	in, asked, fits := v.r.PostForm, topicsOf(p, c), v.answerFilter(p, s, c)
-	offer := func(all []ui.Answer, field, code, text string) []ui.Answer {
+	asked, fits := topicsOf(p, c), v.answerFilter(p, s, c)
+	offer := func(all []ui.Answer, code, text string) []ui.Answer {
 		if !fits(code) || slices.ContainsFunc(all, func(a ui.Answer) bool { return a.Value == code }) {
 			return all
 		}
-		return append(all, ui.Answer{Option: ui.Option{Value: code, Text: text, Chosen: in.Get(field) == code}, Outcome: decisionOf(code)})
+		return append(all, ui.Answer{Option: ui.Option{Value: code, Text: text}, Outcome: decisionOf(code)})
 	}
 	firstFit := func(codes ...string) string { return codes[max(0, slices.IndexFunc(codes, fits))] }
 	for _, q := range question.All() {
 		if !asked[q.Topic] {
 			continue
 		}
-		one, field := ui.Question{Topic: string(q.Topic), Text: q.Text}, "answer."+string(q.Topic)
+		one := ui.Question{Topic: string(q.Topic), Text: q.Text}
 		q.Answers[0].Code = firstFit(q.Answers[0].Code, "confirmed", "not_listed") // a customer from a file can be cleared too
 		for _, a := range q.Answers {
-			one.Answers = offer(one.Answers, field, a.Code, a.Text)
+			one.Answers = offer(one.Answers, a.Code, a.Text)
 		}
-		one.Answers = offer(one.Answers, field, firstFit(escalate, question.NotEstablished), "I cannot tell")
+		one.Answers = offer(one.Answers, firstFit(escalate, question.NotEstablished), "I cannot tell")
 		p.Questions = append(p.Questions, one)
 	}
-	p.Outcomes = offer(p.Outcomes, "outcome", askAgain, "Request resubmission")
-	p.Outcomes = offer(p.Outcomes, "outcome", escalate, "Escalate to compliance")
+	p.Outcomes = offer(p.Outcomes, askAgain, "Request resubmission")
+	p.Outcomes = offer(p.Outcomes, escalate, "Escalate to compliance")
 	for _, r := range review.Reasons() {
 		if r.Outcome == state.Rejected {
-			p.Outcomes = offer(p.Outcomes, "outcome", r.Code, "Reject: "+r.Text)
+			p.Outcomes = offer(p.Outcomes, r.Code, "Reject: "+r.Text)
 		}
 	}
 	for _, slot := range state.SlotsOfKind(state.PictureSlot) {
 		if hasEvidence(s.Session, slot) && fits(askAgain) {
-			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: retakeOptions(slot, in.Get("again."+slot))})
+			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: retakeOptions(slot)})
 		}
 	}
 }
@@ -133,14 +126,14 @@ func (v *requestContext) answerFilter(p *ui.Case, s *session.Session, c *review.
 	}
 }
 
-func retakeOptions(slot, chosen string) []ui.Option {
+func retakeOptions(slot string) []ui.Option {
 	all := []ui.Option{{Text: "Keep, or choose what is wrong"}}
 	for _, r := range review.Reasons() {
 		if r.Outcome == review.Retake && review.FitsSlot(r.Code, slot) {
 			all = append(all, ui.Option{Value: r.Code, Text: r.Text})
 		}
 	}
-	return selectOption(chosen, all...)
+	return all
 }
 
 // decisionOf returns the decision that an answer leads to.

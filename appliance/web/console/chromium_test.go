@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,7 @@ type tab struct {
 	t      testing.TB
 	ctx    context.Context
 	origin string
+	asked  atomic.Int32 // how often a page has asked before it was left
 
 	mu      sync.Mutex
 	errors  []string // errors that the browser reported
@@ -74,7 +76,7 @@ func openTab(t testing.TB, n *appliancetest.Node, p *person) *tab {
 	return b
 }
 
-// recordErrors records a page's exceptions and CSP violations.
+// recordErrors records a page's exceptions and CSP violations, and agrees to leave it.
 func (b *tab) recordErrors(e any) {
 	what := ""
 	switch e := e.(type) {
@@ -83,6 +85,11 @@ func (b *tab) recordErrors(e any) {
 		if e.ExceptionDetails.Exception != nil {
 			what += " " + e.ExceptionDetails.Exception.Description
 		}
+	case *page.EventJavascriptDialogOpening: // the page asks before unsent input is left
+		b.asked.Add(1)
+		go func() {
+			_, _ = chromedp.Call(b.ctx, page.HandleJavaScriptDialog, page.HandleJavaScriptDialogParams{Accept: true}) // fails only if the tab is closed
+		}()
 	case *log.EventEntryAdded:
 		if e.Entry.Level == log.EntryLevelError && !strings.Contains(e.Entry.Text, "the server responded with a status of 4") {
 			what = e.Entry.Text + " " + e.Entry.URL

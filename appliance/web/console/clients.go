@@ -73,9 +73,9 @@ func (v *requestContext) clientPage() (*ui.ClientDetail, error) {
 }
 
 func (v *requestContext) clientDetail(c api.Client) *ui.ClientDetail {
-	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: v.clientView(c), TypedBranch: opt.Value(c.Branch)}
+	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: v.clientView(c)}
 	p.IsOperator = slices.Contains(c.Roles, api.RoleOperator)
-	p.Overlaps = selectOption(cmp.Or(v.typed("overlap_hours"), strconv.Itoa(admin.DefaultOverlapHours)),
+	p.Overlaps = selectOption(strconv.Itoa(admin.DefaultOverlapHours),
 		ui.Option{Value: "0", Text: "No time: the key has leaked"}, ui.Option{Value: "1", Text: "1 hour"}, ui.Option{Value: "24", Text: "1 day"},
 		ui.Option{Value: "168", Text: "7 days"}, ui.Option{Value: "720", Text: "30 days"}, ui.Option{Value: "2160", Text: "90 days"})
 	return p
@@ -91,25 +91,25 @@ func (v *requestContext) showEnrolment(e *api.Enrolled, by string, err error) er
 	}
 	p := v.clientDetail(e.Client)
 	p.Secret, p.Manageable, p.CreatedBy = *e.Key, true, by
+	v.address = clientsPath + "/" + p.Id
 	return v.render(clientsTitle, p)
 }
 
-func (v *requestContext) createClient(p *ui.Clients) error {
+func (v *requestContext) createClient() error {
 	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
-	p.Name, p.Branch, p.Certificate, p.Roles = v.typed("name"), v.typed("branch"), v.typed("certificate"), v.roleOptions(v.r.PostForm["role"])
-	p.MayVouch = v.typed("may_vouch") != ""
-	limits := admin.Limits{Branch: access.Branch{Label: p.Branch}, MayVouch: p.MayVouch}
-	e, err := v.Admin.CreateClient(v.ctx(), v.who, p.Name, limits, v.chosenRoles(), p.Certificate, v.idem)
+	limits := admin.Limits{Branch: access.Branch{Label: v.typed("branch")}, MayVouch: v.typed("may_vouch") != ""}
+	e, err := v.Admin.CreateClient(v.ctx(), v.who, v.typed("name"), limits, v.chosenRoles(), v.typed("certificate"), v.idem)
 	return v.showEnrolment(e, "", err)
 }
 
-func (v *requestContext) rotateClientKey(p *ui.ClientDetail) error {
-	if err := v.checkFirstSubmission(); err != nil {
+func (v *requestContext) rotateClientKey() error {
+	p, err := v.clientPage()
+	if err != nil {
 		return err
 	}
-	if err := v.checkConfirmed(); err != nil {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
 	hours, err := strconv.Atoi(v.typed("overlap_hours"))
@@ -120,27 +120,24 @@ func (v *requestContext) rotateClientKey(p *ui.ClientDetail) error {
 	return v.showEnrolment(e, p.CreatedBy, err)
 }
 
-func (v *requestContext) endClientOverlap(p *ui.ClientDetail) error {
-	if _, err := v.Admin.EndOverlap(v.ctx(), v.who, p.Id); err != nil {
-		return err
-	}
-	return v.redirect(clientsPath+"/"+p.Id, "done", "overlap-ended")
+func (v *requestContext) endClientOverlap() error {
+	_, err := v.Admin.EndOverlap(v.ctx(), v.who, v.r.PathValue("client"))
+	return v.back("overlap-ended", err)
 }
 
-func (v *requestContext) setClientBranch(p *ui.ClientDetail) error {
-	p.TypedBranch = v.typed("branch")
-	to := api.ClientLimits{Branch: &p.TypedBranch}
+func (v *requestContext) setClientBranch() error {
+	to := api.ClientLimits{Branch: new(v.typed("branch"))}
+	done := "client-branch"
 	if grant := v.typed("may_vouch"); grant != "" { // it has a form of its own, because a grant waits for a second person
 		to = api.ClientLimits{MayVouch: new(grant == "yes")}
+		done = "vouching-" + grant
 	}
-	if _, err := v.Admin.ChangeLimits(v.ctx(), v.who, p.Id, to); err != nil {
-		return err
-	}
-	return v.redirect(clientsPath+"/"+p.Id, "done", "client-branch")
+	_, err := v.Admin.ChangeLimits(v.ctx(), v.who, v.r.PathValue("client"), to)
+	return v.back(done, err)
 }
 
-func (v *requestContext) revokeClient(p *ui.ClientDetail) error {
-	if _, err := v.Admin.Revoke(v.ctx(), v.who, p.Id); err != nil {
+func (v *requestContext) revokeClient() error {
+	if _, err := v.Admin.Revoke(v.ctx(), v.who, v.r.PathValue("client")); err != nil {
 		return err
 	}
 	return v.redirect(clientsPath, "done", "client-revoked")

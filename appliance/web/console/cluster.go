@@ -224,7 +224,7 @@ func (v *requestContext) unseal() error {
 		err = v.Admin.Unseal(v.ctx(), v.who, m)
 	}
 	if err != nil {
-		return &formError{"Sealed", v.sealedPage(), err}
+		return err
 	}
 	return v.redirect("/console/cluster", "done", "unsealed")
 }
@@ -246,5 +246,5 @@ func (v *requestContext) unsealMethod(passphrase []byte) (keys.Method, error) {
 
 func (v *requestContext) sealedPage() *ui.SealedPage {
 	seal := v.Admin.SealStatus()
-	return &ui.SealedPage{Form: newForm(), HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
+	return &ui.SealedPage{HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
 }

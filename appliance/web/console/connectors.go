@@ -44,7 +44,11 @@ func (v *requestContext) connectorsPage() (*ui.Connectors, error) {
 }
 
 // testConnector asks a connector as it is active, or as it is in the settings that await approval.
-func (v *requestContext) testConnector(p *ui.Connectors) error {
+func (v *requestContext) testConnector() error {
+	p, err := v.connectorsPage()
+	if err != nil {
+		return err
+	}
 	var draft *string
 	if p.Waiting && v.typed("proposed") != "" {
 		d, err := v.Policies.Get(v.ctx(), v.who, state.Settings, &p.Proposed)
@@ -74,24 +78,27 @@ func (v *requestContext) testConnector(p *ui.Connectors) error {
 	return v.render(connectorsTitle, p)
 }
 
-func (v *requestContext) addConnectorSecret(p *ui.Connectors) error {
+func (v *requestContext) addConnectorSecret() error {
 	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
-	name := v.typed("connector")
-	p.TypedName = name
-	secret, err := v.Connectors.AddSecret(v.ctx(), v.who, name, v.idem)
+	secret, err := v.Connectors.AddSecret(v.ctx(), v.who, v.typed("connector"), v.idem)
 	if err != nil {
 		return err
 	}
-	if p, err = v.connectorsPage(); err != nil {
+	p, err := v.connectorsPage()
+	if err != nil {
 		return err
 	}
 	p.Secret = secret
 	return v.render(connectorsTitle, p)
 }
 
-func (v *requestContext) dropConnectorSecret(p *ui.Connectors) error {
+func (v *requestContext) dropConnectorSecret() error {
+	p, err := v.connectorsPage()
+	if err != nil {
+		return err
+	}
 	// A form that is sent twice must not drop the new secret too.
 	name := v.typed("connector")
 	if !slices.ContainsFunc(p.Connectors, func(c ui.Connector) bool { return c.Name == name && strconv.Itoa(c.Secrets) == v.typed("secrets") }) {

@@ -123,9 +123,16 @@ func OwnsPath(path string) bool {
 
 // Serve handles a request that the gate has admitted.
 func (c *Console) Serve(w http.ResponseWriter, r *http.Request, who access.Caller, operation string) error {
-	v := &requestContext{Console: c, w: w, r: r, who: who, operation: operation}
+	v := c.newContext(w, r, who, operation)
 	v.noteActivity()
-	return c.pages[operation].serve(v)
+	serve := v.serve
+	if r.Method == http.MethodPost {
+		serve = v.submit
+	}
+	if err := serve(); err != nil {
+		return refusal{err, v}
+	}
+	return nil
 }
 
 // serveAsset serves a static file. Its name contains its hash, so it can be cached indefinitely.

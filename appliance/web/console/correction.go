@@ -45,7 +45,7 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 		return nil
 	}
 
-	reopen := ui.Reopening{Form: newForm(), Task: "reopen", Case: state.CaseID(s.Id)}
+	reopen := ui.Reopening{Task: "reopen", Case: state.CaseID(s.Id)}
 	followsCase := s.State == state.InReview && state.ApprovalStands(s.Session) && !state.IsMonitoring(s.Session) && s.Case != reopen.Case
 	isApproved := s.State == state.Approved || followsCase
 	switch {
@@ -72,7 +72,6 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 	}
 
 	correct := ui.Reopening{
-		Form:  newForm(),
 		Task:  "correction",
 		Case:  state.CaseID(s.Id),
 		Title: "Correct the name or date of birth",
@@ -105,31 +104,23 @@ func (v *requestContext) correctionPage() (*ui.Session, error) {
 	return p, err
 }
 
-func (v *requestContext) detachSession(p *ui.Session) error {
+func (v *requestContext) detachSession() error {
 	step := v.r.PostForm.Get("step")
-	if step == state.StepApprove {
-		if err := v.checkConfirmed(); err != nil {
-			return err
-		}
-	}
-	kept, err := v.Subjects.Detach(v.ctx(), v.who, p.ID, step, v.idem)
+	of := v.r.PathValue("session")
+	kept, err := v.Subjects.Detach(v.ctx(), v.who, of, step, v.idem)
 	switch step = v.stepTaken(step); {
 	case err != nil:
 		return err
 	case kept != "":
 		return v.redirect("/console/sessions/"+kept, "purpose", "compliance", "done", "detach-alerts")
 	case step == state.StepPropose:
-		return v.redirect("/console/sessions/"+p.ID+"/correct", "done", "detach-"+step)
+		return v.redirect("/console/sessions/"+of+"/correct", "done", "detach-"+step)
 	}
-	return v.redirect("/console/sessions/"+p.ID, "done", "detach-"+step)
+	return v.redirect("/console/sessions/"+of, "done", "detach-"+step)
 }
 
 func (v *requestContext) unlinkSubject() error {
-	of := v.r.PathValue("subject")
-	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
-		return err
-	}
-	return v.backToCustomer(of, "unlinked", v.Subjects.Unlink(v.ctx(), v.who, of, v.idem))
+	return v.backToCustomer("unlinked", v.Subjects.Unlink(v.ctx(), v.who, v.r.PathValue("subject"), v.idem))
 }
 
 // checkLinkConfirmed asks before an approval joins the applicant to a customer on file, and names that customer.

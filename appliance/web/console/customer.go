@@ -34,18 +34,9 @@ func showCustomer(task, purpose string) handler {
 	})
 }
 
-// onCustomer returns the handler of a task's form. It asks for a confirmation, which the page of an active reader has not.
-func onCustomer(task, purpose string, do func(rc, *ui.Customer) error) handler {
-	load := func(v rc) (*ui.Customer, error) {
-		p := &ui.Customer{Task: task, Purpose: cmp.Or(v.r.PostForm.Get("purpose"), purpose), Input: v.r.PostForm}
-		return p, v.fillCustomer(p)
-	}
-	return requireStepUp(onPage(customerTitle, load, do))
-}
-
 // fillCustomer adds the customer's data to a page, or only the name if it has no purpose.
 func (v *requestContext) fillCustomer(p *ui.Customer) error {
-	p.Form, p.ID, p.Purposes = newForm(), v.r.PathValue("subject"), purposeOptions(p.Purpose)
+	p.ID, p.Purposes = v.r.PathValue("subject"), purposeOptions(p.Purpose)
 	p.TakesTwo = v.takesTwo()
 	if id.Check(id.Subject, p.ID) != nil {
 		return problem.New(problem.NotFound, "the subject does not exist")
@@ -266,13 +257,13 @@ func (v *requestContext) exportCustomer() error {
 	return v.ExportSubject(v.w, v.r, v.who, of)
 }
 
-func (v *requestContext) setRelationship(p *ui.Customer) error {
-	since, err := parseDay("since", p.Input.Get("since"))
-	if err == nil && p.Input.Get("state") == state.RelationshipEnded && p.Input.Get("confirm") == "" {
+func (v *requestContext) setRelationship() error {
+	since, err := parseDay("since", v.r.PostForm.Get("since"))
+	if err == nil && v.r.PostForm.Get("state") == state.RelationshipEnded && v.r.PostForm.Get("confirm") == "" {
 		err = problem.New(problem.BadValue, "confirm that the retention periods may begin").WithField("confirm")
 	}
 	if err == nil {
-		_, err = v.Retention.SetRelationship(v.ctx(), v.who, p.ID, p.Input.Get("state"), since)
+		_, err = v.Retention.SetRelationship(v.ctx(), v.who, v.r.PathValue("subject"), v.r.PostForm.Get("state"), since)
 	}
-	return v.backToCustomer(p.ID, "relationship", err)
+	return v.backToCustomer("relationship", err)
 }

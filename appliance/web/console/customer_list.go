@@ -83,7 +83,7 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	}
 	inWords := func(code string) string { return capitalise(strings.ReplaceAll(code, "_", " ")) }
 	branches, _ := state.Read(v.State, func(s *state.View) ([]string, error) { return s.CountedBranches(v.who.Tenant), nil }) // the list reports a failure
-	p := &ui.Customers{Form: newForm(), Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
+	p := &ui.Customers{Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
 		Purposes: purposeOptions("compliance")}
 	p.MayReview = v.mayOpen("openReview")
 	p.Filters = []ui.Filter{
@@ -119,7 +119,7 @@ func (v *requestContext) showCustomers() error {
 		page, err = v.Subjects.List(v.ctx(), v.who, q)
 	}
 	if err != nil {
-		return &formError{"Customers", p, err}
+		return err
 	}
 	p.Found = ui.Found{Total: page.Total, Building: page.Building, Indexed: page.Indexed, Unreadable: page.Unreadable}
 	for _, r := range page.Customers {
@@ -138,10 +138,7 @@ func (v *requestContext) exportCustomers() error {
 	if err = cmp.Or(err, v.requirePurpose(in.Get("purpose"))); err == nil {
 		err = v.ExportCustomers(v.w, v.r, v.who, q, csvSeparator(in))
 	}
-	if err != nil {
-		return &formError{"Customers", v.customersPage(in), err}
-	}
-	return nil
+	return err
 }
 
 func csvSeparator(in url.Values) rune {

@@ -44,7 +44,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	p.Identity = append(p.Identity, signedFacts(r.Signed)...)
 	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
 	p.Status = p.Record.Status
-	p.Ratings, p.Lives = v.ratingOptions(r), linkLives("86400")
+	p.Ratings, p.Lives = ratingOptions(r), linkLives("86400")
 	p.Timeline, p.Imported = slices.Concat(p.Timeline, v.noteEntries(r), importEntries(r.Imports)), importFacts(r.Imports)
 	if p.Identities, err = v.identities(r); err != nil {
 		return err
@@ -77,43 +77,41 @@ func (v *requestContext) noteEntries(r *customers.Record) (all []ui.TimelineEntr
 	return all
 }
 
-// ratingOptions returns the ratings that can be set, with the submitted or else the present one selected.
-func (v *requestContext) ratingOptions(r *customers.Record) []ui.Option {
-	in := v.r.PostForm
+// ratingOptions returns the ratings that can be set, with the present one selected.
+func ratingOptions(r *customers.Record) []ui.Option {
 	all := []ui.Option{{Text: "As the rules say: " + r.Rating.ByRules}}
 	for _, rating := range ruleset.Ratings() {
 		all = append(all, ui.Option{Value: rating, Text: capitalise(rating)})
 	}
-	chosen := in.Get("rating")
-	if n := r.Rating.Override; n != nil && !in.Has("rating") {
-		chosen = n.Rating
+	if n := r.Rating.Override; n != nil {
+		return selectOption(n.Rating, all...)
 	}
-	return selectOption(chosen, all...)
+	return all
 }
 
-func (v *requestContext) reviewCustomer(p *ui.Customer) error {
+func (v *requestContext) reviewCustomer() error {
 	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
-		_, err = v.Subjects.RecordReview(v.ctx(), v.who, p.ID, p.Input.Get("note"), next, v.idem)
+		_, err = v.Subjects.RecordReview(v.ctx(), v.who, v.r.PathValue("subject"), v.r.PostForm.Get("note"), next, v.idem)
 	}
-	return v.backToCustomer(p.ID, "reviewed", err)
+	return v.backToCustomer("reviewed", err)
 }
 
-func (v *requestContext) rateCustomer(p *ui.Customer) error {
+func (v *requestContext) rateCustomer() error {
 	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
-		_, err = v.Subjects.Rate(v.ctx(), v.who, p.ID, v.r.PostForm.Get("rating"), p.Input.Get("reason"), next, v.idem)
+		_, err = v.Subjects.Rate(v.ctx(), v.who, v.r.PathValue("subject"), v.r.PostForm.Get("rating"), v.r.PostForm.Get("reason"), next, v.idem)
 	}
-	return v.backToCustomer(p.ID, "rated", err)
+	return v.backToCustomer("rated", err)
 }
 
 // sendReviewLink starts a new verification of a customer on file, who takes the pictures on their own device.
-func (v *requestContext) sendReviewLink(p *ui.Customer) error {
+func (v *requestContext) sendReviewLink() error {
 	life, err := parseLinkLife(v.r.PostForm.Get("expires_in"))
 	if err != nil {
 		return err
 	}
-	made, _, err := v.Capture.Create(v.ctx(), v.who, session.Request{Kind: state.KindIdentity, Subject: p.ID}, life, v.idem)
+	made, _, err := v.Capture.Create(v.ctx(), v.who, session.Request{Kind: state.KindIdentity, Subject: v.r.PathValue("subject")}, life, v.idem)
 	if err != nil {
 		return err
 	}
@@ -121,17 +119,13 @@ func (v *requestContext) sendReviewLink(p *ui.Customer) error {
 }
 
 // backToCustomer returns err, or else shows the profile with what was done.
-func (v *requestContext) backToCustomer(subject, done string, err error) error {
+func (v *requestContext) backToCustomer(done string, err error) error {
 	if err != nil {
 		return err
 	}
-	return v.redirect("/console/customers/"+subject, "purpose", cmp.Or(v.who.Purpose, "compliance"), "done", done)
+	return v.redirect("/console/customers/"+v.r.PathValue("subject"), "purpose", cmp.Or(v.who.Purpose, "compliance"), "done", done)
 }
 
 func (v *requestContext) withdrawConsent() error {
-	of := v.r.PathValue("subject")
-	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
-		return err
-	}
-	return v.backToCustomer(of, "consent-withdrawn", v.Subjects.WithdrawConsent(v.ctx(), v.who, of, v.idem))
+	return v.backToCustomer("consent-withdrawn", v.Subjects.WithdrawConsent(v.ctx(), v.who, v.r.PathValue("subject"), v.idem))
 }

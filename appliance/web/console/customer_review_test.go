@@ -89,7 +89,7 @@ func TestPeriodicReview(t *testing.T) {
 
 	for range 2 {
 		officer.upload(t, "POST", "/console/sessions/"+a.Text(t, "id")+"/attachments",
-			uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "Funds <b>", "file": "%PDF-1.7 funds"})).want(t, 303)
+			uploadForm(t, map[string]string{"key": "k", "purpose": "review", "title": "Funds <b>", "file": "%PDF-1.7 funds"})).want(t, 303)
 	}
 	officer.post(t, customer+"/review", url.Values{"note": {"Income confirmed"}}).want(t, 303)
 	officer.post(t, customer+"/consent", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)

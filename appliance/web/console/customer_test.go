@@ -59,7 +59,7 @@ func TestFindCustomers(t *testing.T) {
 			t.Errorf("the audit log has the search text: %v", l)
 		}
 	}
-	assert.Equal(t, 9, shown, "6 searches and a list left %d events, or the node's log has the search text: shown", shown)
+	assert.Equal(t, 10, shown, "6 searches and the lists left %d events, or the node's log has the search text: shown", shown)
 	assert.NotContains(t, strings.ToLower(n.Log()), "quellm", "6 searches and a list left %d events, or the node's log has the search text", shown)
 }
 

@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
@@ -23,9 +24,6 @@ func (v *requestContext) findingViews(u *customers.Profile) (all []ui.CustomerFi
 		if f.Dismissal != nil {
 			view.ProposedBy = v.actorLabel(f.Dismissal.By)
 			view.Own = f.Dismissal.By == v.who.Client
-		}
-		if opt.Value(f.Session) == v.r.PostForm.Get("session") {
-			view.Typed = v.r.PostForm.Get("reason")
 		}
 		all = append(all, view)
 	}
@@ -59,18 +57,22 @@ func (v *requestContext) addDismissals(p *ui.Customer, s *session.Session) error
 }
 
 // dismissFinding dismisses a finding of the customer, proposes that, or drops the proposal.
-func (v *requestContext) dismissFinding(p *ui.Customer) error {
-	of := p.Input.Get("session")
-	if !slices.ContainsFunc(p.Findings, func(f ui.CustomerFinding) bool { return opt.Value(f.Session) == of }) {
+func (v *requestContext) dismissFinding() error {
+	u, err := v.Subjects.Profile(v.ctx(), v.who, v.r.PathValue("subject"))
+	if err != nil {
+		return err
+	}
+	of := v.typed("session")
+	if !slices.ContainsFunc(u.Findings, func(f api.Finding) bool { return opt.Value(f.Session) == of }) {
 		return problem.New(problem.NotFound, "the customer no longer has this finding").WithAdvice("the timeline shows what has ended it")
 	}
-	if p.Input.Has("withdraw") {
-		return v.backToCustomer(p.ID, "finding-kept", v.Reviews.KeepFinding(v.ctx(), v.who, of, v.idem))
+	if v.r.PostForm.Has("withdraw") {
+		return v.backToCustomer("finding-kept", v.Reviews.KeepFinding(v.ctx(), v.who, of, v.idem))
 	}
 
-	dismissed, err := v.Reviews.DismissFinding(v.ctx(), v.who, of, p.Input.Get("reason"), v.idem)
+	dismissed, err := v.Reviews.DismissFinding(v.ctx(), v.who, of, v.r.PostForm.Get("reason"), v.idem)
 	if !dismissed {
-		return v.backToCustomer(p.ID, "dismissal-proposed", err)
+		return v.backToCustomer("dismissal-proposed", err)
 	}
-	return v.backToCustomer(p.ID, "dismissed", err)
+	return v.backToCustomer("dismissed", err)
 }

@@ -30,7 +30,7 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	if err != nil || u.ErasedNs != 0 {
 		return nil, err
 	}
-	p := &ui.Erasure{Form: newForm(), ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Birth: ui.Day(u.Label.Birth), Purpose: v.who.Purpose,
+	p := &ui.Erasure{ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Birth: ui.Day(u.Label.Birth), Purpose: v.who.Purpose,
 		Sessions: len(u.AllSessions), Linked: u.Linked, OpenCases: v.openCases(u), Held: u.Held,
 		Active: u.Person.Relationship == state.RelationshipActive, Reasons: erasureReasons(v.r.PostForm.Get("reason"))}
 	p.TakesTwo = v.takesTwo()
@@ -103,7 +103,7 @@ func (v *requestContext) eraseCustomer() error {
 	done := "erased"
 	if p != nil {
 		if err := v.eraseIfConfirmed(p); err != nil {
-			return &formError{"Erase customer", p, err}
+			return err
 		}
 		if p.Blocked > 0 {
 			done = "erased-blocked"

@@ -14,7 +14,7 @@ func (v *requestContext) galleriesPage() (*ui.Galleries, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Galleries{Form: newForm(), Model: s.Model, MayChange: v.who.CanAccess(v.pages["rebuildGalleries"].Route)}
+	p := &ui.Galleries{Model: s.Model, MayChange: v.who.CanAccess(v.pages["rebuildGalleries"].Route)}
 	lists := []struct {
 		name string
 		*faces.ListStats

@@ -171,9 +171,10 @@ func (n *goldenNode) record(operation string, a *response) string {
 	}
 	for _, r := range [][2]string{
 		{`<svg class="icon.*?</svg>`, "<svg/>"},
+		{`<input type="hidden" name="(key|seen|form\.\w+)" value="[^"]*">\n?`, ""},
 		{`<tr><th[^>]*><b>The liveness models are those of a release</b>.*?</tr>`, ""},
 		{`(<ul class="list dense checks">).+?(</ul>)`, "${1}CHECKS$2"},
-		{`(name="(?:key|ticket|seen)" value|nonce|data-options)="[^"]*"`, `$1=""`},
+		{`(name="ticket" value|nonce|data-options)="[^"]*"`, `$1=""`},
 		{`(/console/assets/\w+)[^"]*`, "$1"},
 		{regexp.QuoteMeta(n.Address()) + "|" + regexp.QuoteMeta(n.ids["link"]), "NODE"},
 		{`\b([a-z]{3})_[0-9A-Za-z]{26}\b`, "${1}_ID"},

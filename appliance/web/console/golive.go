@@ -23,7 +23,6 @@ func (v *requestContext) goLivePage() (*ui.GoLive, error) {
 	}
 
 	p := &ui.GoLive{
-		Form:               newForm(),
 		GoLive:             *list,
 		Others:             problemViews(health.OtherProblems(list), health.MayAcknowledge(v.who, platform)),
 		MayScreenElsewhere: v.mayOpen("setScreeningElsewhere"),

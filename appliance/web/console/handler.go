@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"mime"
 	"net/http"
 	"strconv"
@@ -23,59 +24,14 @@ func show[P ui.Page](title string, load func(*requestContext) (P, error)) handle
 	}
 }
 
-// withForm parses the form before it calls serve.
-func withForm(serve handler) handler {
+// withPurpose sets the form's purpose, or else the given one, before it calls serve.
+func withPurpose(otherwise string, serve handler) handler {
 	return func(v *requestContext) error {
-		if err := v.parseForm(); err != nil {
+		if err := v.requirePurpose(cmp.Or(v.typed("purpose"), otherwise)); err != nil {
 			return err
 		}
 		return serve(v)
 	}
-}
-
-// withKey is like withForm, and also sets v.idem from the form's idempotency key.
-func withKey(serve handler) handler {
-	return withForm(func(v *requestContext) (err error) {
-		if v.idem, err = v.idempotencyKey(); err != nil {
-			return err
-		}
-		return serve(v)
-	})
-}
-
-// onPage is like withKey for a form that needs its page. If do fails, the page is shown again with the error and with
-// the input that do has put into it.
-func onPage[P formPage](title string, load func(*requestContext) (P, error), do func(*requestContext, P) error) handler {
-	return withKey(func(v *requestContext) error {
-		p, err := load(v)
-		if err != nil {
-			return err
-		}
-		if err := do(v, p); err != nil {
-			return &formError{title, p, err}
-		}
-		return nil
-	})
-}
-
-// confirmed calls do only if the box of a destructive form is ticked.
-func confirmed[P formPage](do func(*requestContext, P) error) func(*requestContext, P) error {
-	return func(v *requestContext, p P) error {
-		if err := v.checkConfirmed(); err != nil {
-			return err
-		}
-		return do(v, p)
-	}
-}
-
-// refuseForm returns the error that shows a page again with the cause of a refusal, or only the cause if the page
-// cannot be loaded.
-func refuseForm[P formPage](title string, load func() (P, error), cause error) error {
-	p, err := load()
-	if err != nil {
-		return cause
-	}
-	return &formError{title, p, cause}
 }
 
 // send responds with b as a whole.

@@ -19,7 +19,7 @@ const (
 
 // newIntegration returns the common part of a page under Integrations, with the tabs that the user may open.
 func (v *requestContext) newIntegration() ui.Integration {
-	p := ui.Integration{Form: newForm()}
+	p := ui.Integration{}
 	for _, tab := range [][2]string{{"openClients", "API clients"}, {"openWebhooks", "Webhooks"}, {"openProvider", "Single sign-on"},
 		{"openConnectors", "Connectors"}} {
 		if path := v.pages[tab[0]].Path; v.mayOpen(tab[0]) {
@@ -45,60 +45,43 @@ func (v *requestContext) checkFirstSubmission() error {
 		WithHeading("This form was already sent").WithAdvice("if you did not save it, rotate the key or create a new secret")
 }
 
-// typed returns a field of the form without the spaces that come along when a value is pasted.
-func (v *requestContext) typed(field string) string {
-	return strings.TrimSpace(v.r.PostForm.Get(field))
-}
-
-// checkConfirmed refuses a destructive form whose box is not ticked.
-func (v *requestContext) checkConfirmed() error {
-	if v.typed("confirm") == "yes" {
-		return nil
-	}
-	return problem.New(problem.BadValue, "tick the box to confirm; nothing was changed").WithField("confirm")
-}
-
 // integrationRoutes returns the routes under Integrations.
 func integrationRoutes() []route {
 	// change is for a form that grants or ends access, or redirects data, and so needs a recent confirmation.
 	change := func(operation, path string, leaves audit.Action, serve handler) route {
 		return post(operation, path, like(operation), leaves, 0, requireStepUp(serve))
 	}
-	onClient := func(do func(rc, *ui.ClientDetail) error) handler { return onPage(clientsTitle, rc.clientPage, do) }
-	onWebhook := func(do func(rc, *ui.WebhookDetail) error) handler { return onPage(webhooksTitle, rc.webhookPage, do) }
-	onProvider := func(do func(rc, *ui.SingleSignOn) error) handler { return onPage(ssoTitle, rc.ssoPage, do) }
-	onConnectors := func(do func(rc, *ui.Connectors) error) handler { return onPage(connectorsTitle, rc.connectorsPage, do) }
 	const client, webhook = clientsPath + "/{client}", webhooksPath + "/{webhook}"
 	return []route{
 		get("openIntegrations", integrationsPath, like("listConnectors"), "", 0, rc.redirectToIntegration),
 
 		get("openClients", clientsPath, like("listClients"), "", 0, show(clientsTitle, rc.clientsPage)),
-		change("createClient", clientsPath, audit.ClientCreate, onPage(clientsTitle, rc.clientsPage, rc.createClient)),
+		change("createClient", clientsPath, audit.ClientCreate, rc.createClient),
 		get("openClient", client, like("listClients"), "", 0, show(clientsTitle, rc.clientPage)),
-		post("downloadProfile", client+"/profile", like("createClient"), "", 0, withForm(rc.downloadProfile)),
-		post("setClientBranch", client+"/branch", like("setBranch"), audit.ClientBranch, 0, onClient(rc.setClientBranch)),
-		change("rotateClientKey", client+"/rotate", audit.ClientRotate, onClient(rc.rotateClientKey)),
-		change("endClientOverlap", client+"/overlap", audit.ClientRotate, onClient(confirmed(rc.endClientOverlap))),
-		change("revokeClient", client+"/revoke", audit.ClientRevoke, onClient(confirmed(rc.revokeClient))),
+		post("downloadProfile", client+"/profile", like("createClient"), "", 0, rc.downloadProfile),
+		post("setClientBranch", client+"/branch", like("setBranch"), audit.ClientBranch, 0, rc.setClientBranch),
+		change("rotateClientKey", client+"/rotate", audit.ClientRotate, rc.rotateClientKey),
+		change("endClientOverlap", client+"/overlap", audit.ClientRotate, rc.endClientOverlap),
+		change("revokeClient", client+"/revoke", audit.ClientRevoke, rc.revokeClient),
 
 		get("openWebhooks", webhooksPath, like("listWebhooks"), "", 0, show(webhooksTitle, rc.webhooksPage)),
-		change("addWebhook", webhooksPath, audit.WebhookChange, onPage(webhooksTitle, rc.webhooksPage, rc.addWebhook)),
+		change("addWebhook", webhooksPath, audit.WebhookChange, rc.addWebhook),
 		get("openWebhook", webhook, like("webhookDeliveries"), "", 0, show(webhooksTitle, rc.webhookPage)),
-		change("changeWebhook", webhook, audit.WebhookChange, onWebhook(rc.changeWebhook)),
-		change("removeWebhook", webhook+"/delete", audit.WebhookChange, onWebhook(confirmed(rc.deleteWebhook))),
-		change("addWebhookSecret", webhook+"/secret", audit.WebhookChange, onWebhook(rc.addWebhookSecret)),
-		change("dropWebhookSecret", webhook+"/drop-secret", audit.WebhookChange, onWebhook(confirmed(rc.dropWebhookSecret))),
-		post("testWebhook", webhook+"/test", like("testWebhook"), audit.WebhookTest, 0, onWebhook(rc.testWebhook)),
-		post("resendWebhook", webhook+"/retry", like("resendWebhook"), audit.WebhookReplay, 0, onWebhook(rc.retryWebhook)),
+		change("changeWebhook", webhook, audit.WebhookChange, rc.changeWebhook),
+		change("removeWebhook", webhook+"/delete", audit.WebhookChange, rc.deleteWebhook),
+		change("addWebhookSecret", webhook+"/secret", audit.WebhookChange, rc.addWebhookSecret),
+		change("dropWebhookSecret", webhook+"/drop-secret", audit.WebhookChange, rc.dropWebhookSecret),
+		post("testWebhook", webhook+"/test", like("testWebhook"), audit.WebhookTest, 0, rc.testWebhook),
+		post("resendWebhook", webhook+"/retry", like("resendWebhook"), audit.WebhookReplay, 0, rc.retryWebhook),
 
 		get("openProvider", ssoPath, like("getProvider"), "", 0, show(ssoTitle, rc.ssoPage)),
-		change("checkProvider", ssoPath+"/check", audit.ProviderTest, onProvider(rc.checkProvider)),
-		change("setProvider", ssoPath, audit.TenantChange, onProvider(rc.saveProvider)),
-		change("removeProvider", ssoPath+"/remove", audit.TenantChange, onProvider(confirmed(rc.removeProvider))),
+		change("checkProvider", ssoPath+"/check", audit.ProviderTest, rc.checkProvider),
+		change("setProvider", ssoPath, audit.TenantChange, rc.checkProvider),
+		change("removeProvider", ssoPath+"/remove", audit.TenantChange, rc.removeProvider),
 
 		get("openConnectors", connectorsPath, like("listConnectors"), "", 0, show(connectorsTitle, rc.connectorsPage)),
-		post("testConnector", connectorsPath+"/test", like("testConnector"), audit.ConnectorTest, 0, onConnectors(rc.testConnector)),
-		change("addConnectorSecret", connectorsPath+"/secret", audit.ConnectorChange, onConnectors(rc.addConnectorSecret)),
-		change("dropConnectorSecret", connectorsPath+"/drop-secret", audit.ConnectorChange, onConnectors(confirmed(rc.dropConnectorSecret))),
+		post("testConnector", connectorsPath+"/test", like("testConnector"), audit.ConnectorTest, 0, rc.testConnector),
+		change("addConnectorSecret", connectorsPath+"/secret", audit.ConnectorChange, rc.addConnectorSecret),
+		change("dropConnectorSecret", connectorsPath+"/drop-secret", audit.ConnectorChange, rc.dropConnectorSecret),
 	}
 }

@@ -107,7 +107,7 @@ func checkAPIClients(t *testing.T, p *person) {
 	}
 	p.post(t, at+"/branch", url.Values{"branch": {"South"}}).want(t, 303)
 
-	p.post(t, at+"/rotate", url.Values{"overlap_hours": {"24"}}).want(t, 400)
+	p.send(t, "POST", at+"/rotate", url.Values{"overlap_hours": {"24"}}).want(t, 200).has(t, "Rotate this key?")
 	rotation := confirmedForm("overlap_hours", "24")
 	next := find(t, p.post(t, at+"/rotate", rotation).want(t, 200).page, shownSecret)
 	if strings.Contains(p.post(t, at+"/rotate", rotation).want(t, 409).hasText(t, "already sent").page, next) {
@@ -119,7 +119,7 @@ func checkAPIClients(t *testing.T, p *person) {
 	n.As(key).Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
 	p.post(t, at+"/profile", url.Values{"secret": {key}}).want(t, 400)
 	n.As(next).Create(t)
-	p.post(t, at+"/revoke", nil).want(t, 400)
+	p.send(t, "POST", at+"/revoke", nil).want(t, 200).has(t, "Revoke this client?")
 	p.post(t, at+"/revoke", confirmedForm()).want(t, 303)
 	n.As(next).Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
 }

@@ -109,16 +109,16 @@ func (v *requestContext) judgeHit() error {
 		j.Group = pressed[1]
 	}
 	if strings.TrimSpace(j.Rationale) == "" {
-		return v.caseFormError(of, problem.New(problem.BadValue, "a judgement needs a rationale").WithField("rationale").
-			WithAdvice("say why the entry is or is not this customer"))
+		return problem.New(problem.BadValue, "a judgement needs a rationale").WithField("rationale." + pressed[1]).
+			WithAdvice("say why the entry is or is not this customer")
 	}
 	r, err := whileClaimed(v, of, func() (*screening.Result, error) { return v.Reviews.Judge(v.ctx(), v.who, of, j, v.idem) })
 	if err != nil {
-		return v.caseFormError(of, err)
+		return err
 	}
-	in.Del("rationale." + pressed[1])
+	v.keepInput("rationale." + pressed[1])
 	if slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Group == pressed[1] && h.ReversalBy == v.who.Client }) {
 		return v.redirect("/console/cases/"+of, "done", "reversal")
 	}
-	return v.returnToCase(of, "judged")
+	return v.back("judged", nil)
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
@@ -33,7 +32,7 @@ func (v *requestContext) listsPage() (*ui.Lists, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Lists{Form: newForm(), MayImport: v.who.CanAccess(v.pages["importList"].Route)}
+	p := &ui.Lists{BadRows: badRows(v.cause), MayImport: v.who.CanAccess(v.pages["importList"].Route)}
 	for _, l := range all {
 		p.Lists = append(p.Lists, v.listView(l))
 	}
@@ -95,7 +94,7 @@ func (v *requestContext) showList() error {
 	if err != nil {
 		return err
 	}
-	p := &ui.ListDetail{Form: newForm(), List: v.listView(l), HasBefore: l.Before != nil, MayChange: v.who.CanAccess(v.pages["activateList"].Route)}
+	p := &ui.ListDetail{List: v.listView(l), HasBefore: l.Before != nil, MayChange: v.who.CanAccess(v.pages["activateList"].Route)}
 	for _, shown := range []*ui.ListVersion{p.Active, p.Waiting} {
 		if shown != nil {
 			shown.By = v.actorLabel(shown.By)
@@ -151,16 +150,15 @@ func listReadingView(r *list.Reading, now time.Time) *ui.ListReading {
 }
 
 func (v *requestContext) importList() error {
-	d, said, err := v.Receive(v.w, v.r, v.who, "key", "list", "carried", "encoding")
+	d, said, err := v.Receive(v.w, v.r, v.who, "list", "carried", "encoding")
 	if err != nil {
-		return v.listsFormError(said["list"], err)
+		return err
 	}
 	defer d.Drop()
 	if err := cmp.Or(d.MapColumns(said["columns"], said["columns"] == ""), d.SetEncoding(said["encoding"])); err != nil {
-		return v.listsFormError(said["list"], err)
+		return err
 	}
-	key := said["key"]
-	idem, err := v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256(append(d.Sum(), said["list"]+said["columns"]+said["encoding"]...)))
+	idem, err := v.stepKey(string(d.Sum()))
 	if err != nil {
 		return err
 	}
@@ -174,24 +172,13 @@ func (v *requestContext) importList() error {
 		return v.askForColumns(&ui.Columns{UploadStep: step}, list.OwnFields(), mapped, d.Carry, err)
 	}
 	if err != nil {
-		return v.listsFormError(said["list"], err)
+		return err
 	}
 	done := "imported"
 	if l.Waiting == nil {
 		done = "confirmed"
 	}
 	return v.redirect("/console/lists/"+l.Name, "done", done)
-}
-
-// listsFormError returns an error that shows the import form again with the cause. Browsers require the user
-// to select the files again.
-func (v *requestContext) listsFormError(name string, cause error) error {
-	p, err := v.listsPage()
-	if err != nil {
-		return cause
-	}
-	p.Name, p.BadRows = name, takeBadRows(cause)
-	return &formError{"Watchlists", p, cause}
 }
 
 func (v *requestContext) activateList() error {
@@ -246,7 +233,7 @@ func (v *requestContext) screenName() error {
 	}
 	found, _, err := v.Screening.ScreenName(v.ctx(), v.who, q, v.idem)
 	if err != nil {
-		return &formError{"Watchlists", p, err}
+		return err
 	}
 	ask.Found, ask.Missing = true, found.Missing
 	for _, l := range found.Lists {

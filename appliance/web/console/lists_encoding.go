@@ -69,7 +69,7 @@ func (v *requestContext) askForEncoding(step ui.UploadStep, file refusedFile, re
 	defer r.Close()
 	cells := undecodableCells(r)
 
-	page := &ui.Encodings{Form: newForm(), UploadStep: step}
+	page := &ui.Encodings{UploadStep: step}
 	for _, choice := range offeredEncodings() {
 		if choice.Preview = previewIn(choice.Name, cells); choice.Preview != nil {
 			page.Choices = append(page.Choices, choice)
@@ -86,7 +86,7 @@ func (v *requestContext) askForEncoding(step ui.UploadStep, file refusedFile, re
 	if shown, ok := errors.AsType[*problem.Problem](refusal); ok {
 		shown.Next = advice // in place of the advice for programs
 	}
-	return &formError{encodingTitle, page, refusal}
+	return v.renderStep(encodingTitle, page, refusal)
 }
 
 // undecodableCells returns the first different cells of a table that are not UTF-8. It splits only at bytes that are no

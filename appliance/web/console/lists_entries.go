@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,14 +64,12 @@ func (v *requestContext) entryPage() (*ui.EntryPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, fields := &ui.EntryPage{Form: newForm(), List: l.Name, ID: v.r.URL.Query().Get("id")}, list.EntryFields()
+	p, fields := &ui.EntryPage{List: l.Name, ID: v.r.URL.Query().Get("id")}, list.EntryFields()
 	var cells []string
 	switch {
 	case !screening.IsEditable(l) || !v.mayOpen("changeEntry"):
-	case p.ID == "" || v.r.Method == http.MethodPost:
-		for _, field := range fields {
-			cells = append(cells, v.r.PostForm.Get(field))
-		}
+	case p.ID == "":
+		cells = make([]string, len(fields))
 	default:
 		if cells, err = v.Screening.EntryCells(v.ctx(), l, p.ID); err != nil {
 			return nil, err
@@ -88,19 +85,22 @@ func (v *requestContext) entryPage() (*ui.EntryPage, error) {
 	}
 	hints := map[string]string{"type": "Person, organisation, vessel or aircraft", "birth_date": "YYYY-MM-DD, or only the year",
 		"nationalities": "Codes or words", "category": "PEP, sanctions, adverse media or your own", "valid_until": "YYYY-MM-DD"}
-	for _, field := range []string{"name", "reason", "aliases", "type", "birth_date", "nationalities", "documents", "category", "position", "source",
-		"valid_until"} {
+	for _, field := range entryFormFields() {
 		p.Cells = append(p.Cells, ui.EntryCell{Name: field, Label: fieldLabel(field), Hint: hints[field], Value: cells[slices.Index(fields, field)]})
 	}
 	return p, nil
 }
 
-func (v *requestContext) changeEntry(p *ui.EntryPage) error {
-	change := screening.EntryChange{Entry: p.ID, Cells: map[string]string{}, Remove: v.r.PostForm.Has("remove")}
-	for _, c := range p.Cells {
-		change.Cells[c.Name] = c.Value
+func entryFormFields() []string {
+	return []string{"name", "reason", "aliases", "type", "birth_date", "nationalities", "documents", "category", "position", "source", "valid_until"}
+}
+
+func (v *requestContext) changeEntry() error {
+	change := screening.EntryChange{Entry: v.r.URL.Query().Get("id"), Cells: map[string]string{}, Remove: v.r.PostForm.Has("remove")}
+	for _, field := range entryFormFields() {
+		change.Cells[field] = v.r.PostForm.Get(field)
 	}
-	l, err := v.Screening.ChangeEntry(v.ctx(), v.who, p.List, change, v.idem)
+	l, err := v.Screening.ChangeEntry(v.ctx(), v.who, v.r.PathValue("list"), change, v.idem)
 	if err != nil {
 		return err
 	}

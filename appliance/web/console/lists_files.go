@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strconv"
 
@@ -16,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/ui"
+	"gatehouse/ui/form"
 )
 
 const (
@@ -44,7 +43,7 @@ func needsColumns(refusal error, mapped []table.Column) bool {
 // askForColumns shows the page that maps the columns of a refused upload to fields.
 func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []table.Column, carry func(context.Context) (string, error),
 	refusal error) (err error) {
-	p.Form, p.BadRows = newForm(), takeBadRows(refusal)
+	p.BadRows = badRows(refusal)
 	columns := mapped
 	var unknown *table.ColumnsError
 	if errors.As(refusal, &unknown) {
@@ -67,17 +66,21 @@ func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []
 	if shown := (*problem.Problem)(nil); unknown != nil && errors.As(refusal, &shown) {
 		shown.Next = "choose what each column holds; one must be the name" // in place of the advice for programs
 	}
-	return &formError{columnsTitle, p, refusal}
+	return v.renderStep(columnsTitle, p, refusal)
 }
 
-// takeBadRows returns the bad rows of a refused file for a table, and removes them from the refusal's text.
-func takeBadRows(refusal error) *ui.BadRows {
-	var p *problem.Problem
-	var bad *table.BadRows
-	if !errors.As(refusal, &p) || !errors.As(refusal, &bad) || bad.Count == 1 {
+// renderStep shows a page that asks how a refused file is to be read. That page carries the file and the other fields itself.
+func (v *requestContext) renderStep(title string, page ui.Page, refusal error) error {
+	v.form = &form.Submission{Input: &form.Input{}}
+	return v.renderRefused(title, page, refusal)
+}
+
+// badRows returns the bad rows of a refused file for a table, or nil if the refusal's text says it all.
+func badRows(refusal error) *ui.BadRows {
+	bad, found := errors.AsType[*table.BadRows](refusal)
+	if !found || bad.Count == 1 {
 		return nil
 	}
-	p.Heading, p.Detail = fmt.Sprintf("The file has %d mistakes", bad.Count), ""
 	out := &ui.BadRows{More: bad.Count - len(bad.First)}
 	for _, row := range bad.First {
 		out.Rows = append(out.Rows, ui.BadRow{Line: row.Line, Text: toSentence(row.Err.Error())})
@@ -85,18 +88,15 @@ func takeBadRows(refusal error) *ui.BadRows {
 	return out
 }
 
-func (v *requestContext) showFileScreening() error {
-	return v.render(fileScreeningTitle, &ui.FileScreening{Form: newForm()})
+func (v *requestContext) fileScreeningPage() (*ui.FileScreening, error) {
+	return &ui.FileScreening{BadRows: badRows(v.cause)}, nil
 }
 
 // screenFile responds with the summary, or with the form and what is wrong with the file.
 func (v *requestContext) screenFile() error {
-	refuse := func(err error) error {
-		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm(), BadRows: takeBadRows(err)}, err}
-	}
-	run, o, err := v.ReceiveCustomers(v.w, v.r, v.who, "key", "carried")
+	run, o, err := v.ReceiveCustomers(v.w, v.r, v.who, "carried")
 	if err != nil {
-		return refuse(err)
+		return err
 	}
 	defer run.Close()
 	o.Mapping.Strict = len(o.Mapping.Columns) == 0
@@ -116,10 +116,7 @@ func (v *requestContext) screenFile() error {
 	case err == nil:
 		err = v.summariseScreening(run, o.Monitor)
 	}
-	if err != nil {
-		return refuse(err)
-	}
-	return nil
+	return err
 }
 
 func (v *requestContext) summariseScreening(run *batch.Run, monitor bool) (err error) {
@@ -154,10 +151,9 @@ func (v *requestContext) summariseScreening(run *batch.Run, monitor bool) (err e
 
 // downloadScreening responds with the result that the summary's form carries.
 func (v *requestContext) downloadScreening() error {
-	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, screening.MaxCarried+maxForm)
-	name, file, err := v.Screening.OpenCarried(v.who, screening.CarriedResult, v.r.PostFormValue("carried"))
+	name, file, err := v.Screening.OpenCarried(v.who, screening.CarriedResult, v.typed("carried"))
 	if err != nil {
-		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm()}, err}
+		return err
 	}
 	result, err := io.ReadAll(file)
 	if err != nil {

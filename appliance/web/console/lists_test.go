@@ -1,13 +1,16 @@
 package console_test
 
 import (
+	"bytes"
 	"fmt"
+	"mime/multipart"
 	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -30,9 +33,8 @@ func TestScreening(t *testing.T) {
 	}
 	send := func(rows ...string) *response {
 		form := appliancetest.ListForm(t, "watch", rows...)
-		key := appliancetest.Form(t, appliancetest.Part{Name: "key", Bytes: []byte(rows[len(rows)-1])})
-		end := strings.LastIndex(string(key.Bytes), "--the-boundary") // both are one form
-		return p.upload(t, "POST", "/console/lists", &appliancetest.Body{Kind: form.Kind, Bytes: append(key.Bytes[:end:end], form.Bytes...)})
+		form.Bytes = bytes.Replace(form.Bytes, []byte(`name="list"; filename=x`), []byte(`name="list"`), 1) // as a browser sends a text
+		return p.upload(t, "POST", "/console/lists", form)
 	}
 	page := send("w-1,pet,Rex").want(t, 422).page
 	assert.Contains(t, page, "line 2", "the refusal does not say why")
@@ -99,11 +101,20 @@ func TestScreening(t *testing.T) {
 
 // formOf returns a multipart form of alternating names and values.
 func formOf(t testing.TB, pairs ...string) *appliancetest.Body {
-	var parts []appliancetest.Part
+	var b bytes.Buffer
+	w := multipart.NewWriter(&b)
 	for pair := range slices.Chunk(pairs, 2) {
-		parts = append(parts, appliancetest.Part{Name: pair[0], Bytes: []byte(pair[1])})
+		if !isFileField(pair[0]) {
+			require.NoError(t, w.WriteField(pair[0], pair[1]))
+			continue
+		}
+		part, err := w.CreateFormFile(pair[0], "x")
+		require.NoError(t, err)
+		_, err = part.Write([]byte(pair[1]))
+		require.NoError(t, err)
 	}
-	return appliancetest.Form(t, parts...)
+	require.NoError(t, w.Close())
+	return &appliancetest.Body{Kind: w.FormDataContentType(), Bytes: b.Bytes()}
 }
 
 // Compliance maps a spreadsheet's columns, corrects its rows, and then maintains single entries.

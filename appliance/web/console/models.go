@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/hex"
 	"fmt"
 	"strconv"
@@ -12,7 +13,6 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/packs"
-
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -29,7 +29,7 @@ func (v *requestContext) modelsPage() (*ui.Models, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Models{Form: newForm(), Stage: s.Stage, Summary: describeStage(s.Models), Next: s.NextInConsole, Note: toSentence(s.Recommendation),
+	p := &ui.Models{Stage: s.Stage, Summary: describeStage(s.Models), Next: s.NextInConsole, Note: toSentence(s.Recommendation),
 		Revision: s.Revision, Packs: []ui.ModelPack{modelPackView("Active", s.Active)}, Proposal: v.modelProposalView(s),
 		MayImport: s.Other == nil && !s.Faces.Deleting, Builtins: s.Builtins, Confirmed: login.HasRecentStepUp(v.Now())}
 	if s.Other != nil {
@@ -123,7 +123,7 @@ func (v *requestContext) showPromotion() error {
 	if err != nil {
 		return err
 	}
-	p := &ui.Promotion{Form: newForm(), Pack: s.Other.GetName(), Revision: revision, Proposal: v.modelProposalView(s)}
+	p := &ui.Promotion{Pack: s.Other.GetName(), Revision: revision, Proposal: v.modelProposalView(s)}
 	for _, t := range tenants {
 		one := ui.TenantDryRun{Name: t.Name, ID: t.Tenant, Before: t.Before.Pack, After: t.After.Pack, Faces: t.Faces, FacesLeft: t.FacesLeft,
 			Figures: modelFiguresView("Decisions with the new pack", t.Evidence), Thresholds: []ui.Comparison{
@@ -156,22 +156,18 @@ func (v *requestContext) uploadPack() error {
 	if err := v.requireRecentAuth(); err != nil {
 		return err
 	}
-	key := v.r.URL.Query().Get("key")
-	return v.finishModelStep(v.ReceivePack(v.w, v.r, v.who, &key))
+	return v.finishModelStep(v.ReceivePack(v.w, v.r, v.who, new(cmp.Or(v.typed("key"), rand.Text()))))
 }
 
 func (v *requestContext) importBuiltinPack() error {
 	from := models.Source{Name: v.r.PostForm.Get("name")}
-	return v.finishModelStep(v.Migration.Import(v.ctx(), v.who, from, func(string) (*proposal.Idempotency, error) { return v.idempotencyKey() }))
+	return v.finishModelStep(v.Migration.Import(v.ctx(), v.who, from, func(string) (*proposal.Idempotency, error) { return v.idem, nil }))
 }
 
 // takeModelStep returns the handler of a step's form. It needs step-up authentication.
 func takeModelStep(name string) handler {
 	return requireStepUp(func(v *requestContext) error {
-		idem, err := v.idempotencyKey()
-		if err != nil {
-			return err
-		}
+		var err error
 		number := func(field string, bits int) uint64 {
 			n, failed := strconv.ParseUint(cmp.Or(strings.TrimSpace(v.r.PostForm.Get(field)), "0"), 10, bits)
 			if failed != nil {
@@ -190,16 +186,16 @@ func takeModelStep(name string) handler {
 			step.Percent, step.Budget = int(number("percent", 31)), time.Duration(number("p95_ms", 31))*time.Millisecond
 		}
 		if err == nil {
-			err = v.Migration.Take(v.ctx(), v.who, step, idem)
+			err = v.Migration.Take(v.ctx(), v.who, step, v.idem)
 		}
 		return v.finishModelStep(err)
 	})
 }
 
-// finishModelStep returns to the page of the models, which shows the new stage or why the step was refused.
+// finishModelStep returns to the page of the models, which shows the new stage.
 func (v *requestContext) finishModelStep(cause error) error {
 	if cause == nil {
 		return v.redirect(modelsPath)
 	}
-	return refuseForm("Models", v.modelsPage, cause)
+	return cause
 }

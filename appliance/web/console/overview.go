@@ -18,10 +18,10 @@ const topRows = 5
 
 func (v *requestContext) showOverview() error {
 	f, err := v.loadFigures()
-	p := &ui.Overview{ReportFilter: f.filter(overviewPath, ""), MayStart: v.mayOpen("openNewVerification")}
 	if err != nil {
-		return &formError{"Overview", p, err}
+		return err
 	}
+	p := &ui.Overview{ReportFilter: f.filter(overviewPath, ""), MayStart: v.mayOpen("openNewVerification")}
 	if p.Alarms, err = v.alarmViews(); err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	branch.get(t, "/console/reports?view=cost").want(t, 404)
 
 	form := url.Values{"currency": {"EUR"}, "compute_hour": {"0"}, "storage_gb_month": {"0,023"}, "storage_months": {"60"}, "review_hour": {"1,200"}}
-	p.post(t, "/console/reports/tariff", form).want(t, 400).has(t, "Review, per hour: 1,200 can be read in two ways").has(t, `value="0,023"`)
+	p.post(t, "/console/reports/tariff", form).want(t, 400).has(t, "Review, per hour</a>: 1,200 can be read in two ways").has(t, `value="0,023"`)
 	form.Set("review_hour", "1200")
 	p.post(t, "/console/reports/tariff", form).want(t, 303)
 	newUser(t, n, home, "Ada Meyer", access.Auditor).get(t, "/console/reports/tariff").want(t, 200).has(t, `value="0.023"`).has(t, "readonly")

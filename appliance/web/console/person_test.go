@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"html"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -125,7 +126,7 @@ func (p *person) get(t testing.TB, path string, headers ...string) *response {
 	return p.send(t, "GET", path, nil, headers...)
 }
 
-// post posts a form, adding a key if it has none, as a page would.
+// post posts a form, adding a key if it has none, as a page would. It says yes if the console asks first.
 func (p *person) post(t testing.TB, path string, form url.Values, headers ...string) *response {
 	t.Helper()
 	if form == nil {
@@ -134,8 +135,16 @@ func (p *person) post(t testing.TB, path string, form url.Values, headers ...str
 	if !form.Has("key") {
 		form.Set("key", t.Name()+time.Now().String())
 	}
-	return p.send(t, "POST", path, form, headers...)
+	a := p.send(t, "POST", path, form, headers...)
+	if a.asksFirst() {
+		form = maps.Clone(form)
+		form.Set("confirm", "yes")
+		return p.send(t, "POST", path, form, headers...)
+	}
+	return a
 }
+
+func (a *response) asksFirst() bool { return strings.Contains(a.page, `id="question"`) }
 
 func (p *person) send(t testing.TB, method, path string, form url.Values, headers ...string) *response {
 	t.Helper()

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/review/wording"
@@ -17,6 +17,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
+	"gatehouse/ui/form"
 )
 
 // policyDraft is the rules or settings as a user is editing them.
@@ -69,6 +70,9 @@ func (d *policyDraft) applyEdits() (err error) {
 // showPolicy returns a handler that shows a tenant's rules or settings.
 func showPolicy(kind string) handler {
 	return func(v *requestContext) error {
+		if strings.TrimSuffix(v.form.Action, "/trial") == v.r.URL.Path {
+			return v.showDraftAgain(kind)
+		}
 		in := v.r.URL.Query()
 		d, err := v.loadDraft(kind, in.Get("version"))
 		if err != nil {
@@ -85,7 +89,7 @@ func showPolicy(kind string) handler {
 
 func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes) (p *ui.Policy, err error) {
 	s := d.active.Standing
-	p = &ui.Policy{Form: newForm(), Title: "Rules", Path: "/console/" + d.kind, Settings: d.kind == state.Settings, MayChange: v.mayOpen("changeRules"),
+	p = &ui.Policy{Title: "Rules", Path: "/console/" + d.kind, Settings: d.kind == state.Settings, MayChange: v.mayOpen("changeRules"),
 		Version: s.Number, Since: timeFromNs(s.SinceNs), By: v.actorLabel(s.By.GetId()), Seen: s.Revision, Base: d.base.Number, Opened: d.opened}
 	if s.Approved != nil {
 		p.Approved = v.actorLabel(s.Approved.Id)
@@ -241,47 +245,96 @@ func (v *requestContext) usageRows() ([]ui.SignalRow, error) {
 	}, nil
 }
 
-// handleDraft reads a draft from the form and passes it to do, with the revision that the user has seen. If do
-// refuses it, the page is shown again with the draft and its mistakes. If rebase is set, the edited fields are
-// applied to the version that is active now, so that they do not undo what somebody else has published meanwhile.
-func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error) error {
-	seen, idem, err := v.parsePolicyForm("seen")
-	if err != nil {
-		return err
-	}
-	in := v.r.PostForm
+// readDraft returns the draft in the form. With an error about its inputs, it still returns the draft. If rebase is set, the edited
+// fields are applied to the version that is active now, so that they do not undo what a colleague has published meanwhile.
+func (v *requestContext) readDraft(kind string, rebase bool) (*policyDraft, error) {
+	in := v.form.Values
 	d, err := v.loadDraft(kind, in.Get("base"))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if d.opened = in.Has("opened") && d.base != d.active; in.Has("document") {
-		d.asText, d.text = true, unixLines([]byte(in.Get("document")))
-	} else if !d.asText {
-		if d.edited, err = editedSettings(d.form, d.form.Read(d.text), in); err != nil {
-			return err
-		}
-		if rebase && !d.opened {
-			d.base = d.active
-		}
-		if err = d.applyEdits(); err != nil {
-			err = v.addOtherMistakes(d, err)
-		}
+	d.opened = in.Has("opened") && d.base != d.active
+	if in.Has("document") {
+		d.asText = true
+		d.text = unixLines([]byte(in.Get("document")))
 	}
-	if err == nil {
-		err = do(d, seen, idem)
+	if d.asText {
+		return d, nil
 	}
-	var wrong *problem.Problem
-	if !errors.As(err, &wrong) || wrong.Kind.Status() >= 500 {
-		return err
+
+	if d.edited, err = editedSettings(d.form, d.form.Read(d.text), in); err != nil {
+		return nil, err
+	}
+	if rebase && !d.opened {
+		d.base = d.active
+	}
+	if err := d.applyEdits(); err != nil {
+		return d, v.addOtherMistakes(d, err)
+	}
+	return d, nil
+}
+
+// showDraftAgain shows a draft that was refused, or in the other view. The page is built from the draft, because its rows and
+// line numbers depend on it.
+func (v *requestContext) showDraftAgain(kind string) error {
+	d, mistake := v.readDraft(kind, true)
+	if d == nil {
+		return mistake
+	}
+	if v.form.Values.Has(form.ShowField) && mistake == nil {
+		mistake = v.switchView(d, v.r.URL.Query().Get("as") == "text")
 	}
 	if !d.opened {
 		d.base = d.active
 	}
-	p, failed := v.policyPage(d, wrong.Mistakes)
-	if failed != nil {
+
+	var mistakes strictyaml.Mistakes
+	if wrong, ok := errors.AsType[*problem.Problem](cmp.Or(v.cause, mistake)); ok && len(wrong.Mistakes) > 0 {
+		mistakes = wrong.Mistakes
+		v.trouble = nil // the page lists them
+		v.status = wrong.Kind.Status()
+	}
+	p, err := v.policyPage(d, mistakes)
+	if err != nil {
 		return err
 	}
-	return &formError{p.Title, p, err}
+	p.IsUnsent = !d.isUnchanged()
+	v.inputs = v.form.Others
+	return v.render(p.Title, p)
+}
+
+// switchView turns a draft of the settings into a text, or into the form. A text with mistakes stays one.
+func (v *requestContext) switchView(d *policyDraft, asText bool) error {
+	if asText && !d.asText {
+		d.asText = true
+		d.text = strictyaml.Readable(d.text)
+	}
+	if asText || !d.asText || d.form == nil {
+		return nil
+	}
+
+	if _, err := v.Policies.Check(v.ctx(), v.who, d.kind, d.text); err != nil {
+		return err
+	}
+	d.asText = false
+	d.edited = map[string]policy.Rows{}
+	for path, entry := range d.form.Read(d.text) {
+		d.edited[path] = entry.Rows
+	}
+	return nil
+}
+
+// handleDraft passes the form's draft to do, with the revision that the user has seen.
+func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policyDraft, seen uint64) error) error {
+	seen, err := v.policyNumber("seen")
+	if err != nil {
+		return err
+	}
+	d, err := v.readDraft(kind, rebase)
+	if err != nil {
+		return err
+	}
+	return do(d, seen)
 }
 
 // addOtherMistakes adds the mistakes in the rest of a draft to those of inputs that cannot be read, so that the user
@@ -297,23 +350,19 @@ func (v *requestContext) addOtherMistakes(d *policyDraft, err error) error {
 	return problem.InvalidDocument(d.kind, slices.Concat(unread.Mistakes, others.Mistakes))
 }
 
-// parsePolicyForm parses a form, and returns the field that says which state the page showed.
-func (v *requestContext) parsePolicyForm(field string) (uint64, *proposal.Idempotency, error) {
-	if err := v.parseForm(); err != nil {
-		return 0, nil, err
-	}
-	n, err := strconv.ParseUint(v.r.PostForm.Get(field), 10, 63)
+// policyNumber returns a field that says which state the page showed.
+func (v *requestContext) policyNumber(field string) (uint64, error) {
+	n, err := strconv.ParseUint(v.typed(field), 10, 63)
 	if err != nil {
-		return 0, nil, problem.New(problem.BadValue, "the form's version is missing or invalid: reload the page")
+		return 0, problem.New(problem.BadValue, "the form's version is missing or invalid: reload the page")
 	}
-	idem, err := v.idempotencyKey()
-	return n, idem, err
+	return n, nil
 }
 
 func undoPolicy(kind string) handler {
 	return func(v *requestContext) error {
-		return v.handleDraft(kind, false, func(_ *policyDraft, seen uint64, idem *proposal.Idempotency) error {
-			d, err := v.Policies.Restore(v.ctx(), v.who, kind, nil, &seen, idem)
+		return v.handleDraft(kind, false, func(_ *policyDraft, seen uint64) error {
+			d, err := v.Policies.Restore(v.ctx(), v.who, kind, nil, &seen, v.idem)
 			if stale := (*problem.Problem)(nil); errors.As(err, &stale) && stale.Kind == problem.Busy {
 				stale.Heading = "The page was out of date"
 			}
@@ -324,19 +373,19 @@ func undoPolicy(kind string) handler {
 
 func approvePolicy(kind string) handler {
 	return func(v *requestContext) error {
-		change, idem, err := v.parsePolicyForm("change")
+		change, err := v.policyNumber("change")
 		if err != nil {
 			return err
 		}
 		approve := v.r.PostForm.Get("approve") == "yes"
-		_, err = v.Policies.ResolveChange(v.ctx(), v.who, kind, change, approve, idem)
+		_, err = v.Policies.ResolveChange(v.ctx(), v.who, kind, change, approve, v.idem)
 		if errors.Is(err, problem.New(problem.NotFound, "")) {
 			return v.redirect(approvalsPath, "kind", kind, "closed", strconv.FormatUint(change, 10))
 		}
 		if err != nil {
 			return err
 		}
-		return v.redirect(v.pageAfterApproval("/console/"+kind), "done", map[bool]string{true: "counts", false: "dropped"}[approve])
+		return v.back(map[bool]string{true: "counts", false: "dropped"}[approve], nil)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
@@ -23,13 +22,13 @@ const dryRunPeriod = 30 * 24 * time.Hour
 // sessions.
 func dryRunPolicy(kind string) handler {
 	return func(v *requestContext) error {
-		return v.handleDraft(kind, true, func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error {
+		return v.handleDraft(kind, true, func(d *policyDraft, seen uint64) error {
 			beside, err := v.versionBeside(kind)
 			if err != nil {
 				return err
 			}
 			t, err := v.Sessions.DryRun(v.ctx(), v.who, kind, d.text,
-				session.DryRunQuery{After: v.Now().Add(-dryRunPeriod), Last: v.r.PostForm.Get("more")}, idem)
+				session.DryRunQuery{After: v.Now().Add(-dryRunPeriod), Last: v.r.PostForm.Get("more")}, v.idem)
 			if err != nil {
 				return err
 			}
@@ -41,6 +40,8 @@ func dryRunPolicy(kind string) handler {
 				return err
 			}
 			p.Tried.Beside = beside
+			p.IsUnsent = !d.isUnchanged()
+			v.address = v.formPage()
 			return v.render(p.Title, p)
 		})
 	}
@@ -155,7 +156,7 @@ func unixLines(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\r\n"
 // has published since.
 func changePolicy(kind string) handler {
 	return func(v *requestContext) error {
-		return v.handleDraft(kind, false, func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error {
+		return v.handleDraft(kind, false, func(d *policyDraft, seen uint64) error {
 			const advice = "preview your draft again, then publish it"
 			if v.r.PostForm.Get("previewed") != draftDigest(d.text, seen) {
 				return problem.New(problem.BadValue, "the draft has changed since its preview, so it was not published").
@@ -166,7 +167,7 @@ func changePolicy(kind string) handler {
 				return err
 			}
 			if v.r.PostForm.Get("beside") == strconv.FormatUint(beside, 10) {
-				published, err := v.Policies.Change(v.ctx(), v.who, kind, d.text, &seen, idem)
+				published, err := v.Policies.Change(v.ctx(), v.who, kind, d.text, &seen, v.idem)
 				if !errors.Is(err, problem.New(problem.Busy, "")) || seen == d.active.Standing.Revision {
 					return v.redirectToPolicy(kind, published, err)
 				}

@@ -167,7 +167,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 		t.Errorf("Anna is offered to approve her own request:\n%s", page)
 	}
 	auditor.get(t, "/console/approvals").want(t, 200).has(t, "Your roles cannot approve it.")
-	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, `name="back"`) {
+	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, `action="/console/settings/approval"`) {
 		t.Errorf("an auditor is offered to decide:\n%s", page)
 	}
 	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")

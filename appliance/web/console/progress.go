@@ -35,7 +35,7 @@ func (v *requestContext) showProgress() error {
 	if s.State == state.Submitted {
 		v.w.Header().Set("Refresh", "2") // needs no script
 	}
-	p, err := v.progressPage(s, &upload{})
+	p, err := v.progressPage(s)
 	if err != nil {
 		return err
 	}
@@ -47,12 +47,12 @@ func (v *requestContext) showProgress() error {
 	return v.render(p.Status.Text, p)
 }
 
-func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progress, error) {
+func (v *requestContext) progressPage(s *session.Session) (*ui.Progress, error) {
 	labels, err := v.Subjects.RefreshLabels(v.ctx(), v.who, "progress", s.Id) // the page reloads itself
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: statusOf(s.Session), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
+	p := &ui.Progress{ID: s.Id, Status: statusOf(s.Session), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
 		MayCancel: state.IsCancellable(s.Session) && v.mayOpen("cancelSession"),
 		MayUpload: v.mayOpen("retakePictures"), Expires: timeFromNs(s.ExpiresNs), Seen: evidenceRevision(s), Formats: format.Names()}
 	p.Name, p.Reference, p.CheckReference = labels[s.Id].Name, labels[s.Id].Reference, s.CheckReference && v.mayOpen("openCorrection")
@@ -71,14 +71,12 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 	if err != nil {
 		return nil, err
 	}
-	if state.TakesSelfie(s.Session) && !hasClaimed {
-		p.Attended = u.value(attendedField)
-	}
+	p.MayAttend = state.TakesSelfie(s.Session) && !hasClaimed
 	if p.Collecting && v.mayOpen("issueLink") {
 		p.Lives, p.HadLink = linkLives(""), s.Ticket != nil
 	}
 	if state.AwaitsConsent(s.Session) {
-		consent, err := v.consentForm(u)
+		consent, err := v.consentForm()
 		if err != nil {
 			return nil, err
 		}
@@ -100,7 +98,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 		if !required && (slot.slot != state.SlotBack || !mayAddBack) {
 			continue
 		}
-		f := slot.view(u, required)
+		f := slot.view(required)
 		if i := slices.IndexFunc(retakes, func(r session.Retake) bool { return r.Slot == slot.slot }); i >= 0 {
 			f.Retake, f.TriesLeft = toSentence(v.reasonText(retakes[i].Code)), retakes[i].TriesLeft
 		}
@@ -138,14 +136,14 @@ func (v *requestContext) retakePictures() error {
 	if _, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")); err != nil {
 		return err
 	}
-	u := v.receiveUpload(append(consentFields(), "seen", "waive", attendedField), slotNames())
+	u := v.receiveUpload(append(consentFields(), "waive", attendedField), slotNames())
 	defer u.release()
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")) // as it is after the upload
 	if err != nil {
 		return err
 	}
 	var files []session.File
-	if u.err() == nil && isCollecting(s) && u.text("seen") == evidenceRevision(s) { // a form that is sent twice must not use up two tries
+	if u.err() == nil && isCollecting(s) && v.typed("seen") == evidenceRevision(s) { // a form that is sent twice must not use up two tries
 		required := wantedSlots(s)
 		if u.text("waive") != "" {
 			required = unsentSlots(s)
@@ -164,7 +162,7 @@ func (v *requestContext) retakePictures() error {
 		err = v.Sessions.Complete(v.ctx(), v.who, s.Id, files)
 	}
 	if err != nil {
-		return refuseForm(statusOf(s.Session).Text, func() (*ui.Progress, error) { return v.progressPage(s, u) }, err)
+		return err
 	}
 	return v.redirect(progressPath(s.Id))
 }

@@ -21,8 +21,7 @@ func (v *requestContext) addQueueAssignees(p *ui.Queue) error {
 	}
 
 	all, err := v.Reviews.Colleagues(v.who.Tenant, state.QueueReview)
-	chosen := v.r.PostForm.Get("to")
-	p.Assignees = append(v.peopleOptions("Choose", chosen, all), ui.Option{Value: nobody, Text: "Nobody", Chosen: chosen == nobody})
+	p.Assignees = append(v.peopleOptions("Choose", "", all), ui.Option{Value: nobody, Text: "Nobody"})
 	return err
 }
 
@@ -32,9 +31,9 @@ func (v *requestContext) assignCases() error {
 	selected, to := slices.Compact(slices.Sorted(slices.Values(in["case"]))), in.Get("to")
 	switch {
 	case len(selected) == 0 || len(selected) > casesPerPage:
-		return v.queueFormError(nil, problem.New(problem.BadValue, "select 1 to %d cases", casesPerPage).WithField("case"))
+		return problem.New(problem.BadValue, "select 1 to %d cases", casesPerPage).WithField("case")
 	case to == "":
-		return v.queueFormError(selected, problem.New(problem.BadValue, "choose to whom the cases go").WithField("to"))
+		return problem.New(problem.BadValue, "choose to whom the cases go").WithField("to")
 	case to == nobody:
 		to = ""
 	}
@@ -57,18 +56,6 @@ func (v *requestContext) assignCases() error {
 	if why, ok := errors.AsType[*problem.Problem](first); ok {
 		first = why.WithHeading(fmt.Sprintf("%d of %d selected cases could not be assigned", len(refused), len(selected)))
 	}
-	return v.queueFormError(refused, first)
-}
-
-// queueFormError returns an error that shows the queue again, with some cases selected.
-func (v *requestContext) queueFormError(selected []string, cause error) error {
-	p, err := v.queuePage(v.r.PostForm, "")
-	if err != nil {
-		return cause
-	}
-
-	for i, c := range p.Cases {
-		p.Cases[i].Selected = slices.Contains(selected, c.ID)
-	}
-	return &formError{"Cases", p, cause}
+	in["case"] = refused
+	return first
 }

@@ -85,8 +85,8 @@ func TestQueueAndAssignment(t *testing.T) {
 	ben.post(t, at+"/decide", url.Values{"outcome": {"again"}, "again.selfie": {"liveness.doubtful"}}).want(t, 303)
 	anna.post(t, "/console/cases/"+second+"/decide", url.Values{"outcome": {"not_live"}, "blocklist": {"on"}}).want(t, 403)
 	listed(anna, "", second)
-	if page := ben.post(t, at+"/claim", nil).want(t, 409).page; !strings.Contains(page, "<title>The case is waiting for new pictures") {
-		t.Errorf("the title does not name the state: %s", page)
+	if page := ben.post(t, at+"/claim", nil).want(t, 409).page; !strings.Contains(page, "<strong>The case is waiting for new pictures") {
+		t.Errorf("the refusal does not name the state: %s", page)
 	}
 	if a := officer.Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Contains(string(a.Body), "blk_") {
 		t.Errorf("a reviewer has blocked a face: %s", a.Body)

@@ -5,13 +5,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"errors"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -20,55 +15,51 @@ import (
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
+	"gatehouse/ui/form"
 )
-
-// maxForm limits the size of a form. The largest holds a rule set in which every byte may be escaped.
-const maxForm = 512 << 10
 
 // requestContext holds one console request that the gate has admitted.
 type requestContext struct {
 	*Console
-	w    http.ResponseWriter
-	r    *http.Request
-	who  access.Caller
-	idem *proposal.Idempotency // detects a repeated submission; set by withKey
-
+	w         http.ResponseWriter
+	r         *http.Request
+	who       access.Caller
 	operation string            // of the route
 	reasons   map[string]string // texts of the tenant's rules by reason code; loaded on first use
+
+	form        *form.Submission      // empty unless one was sent; a page that is shown again still has it
+	idem        *proposal.Idempotency // detects a repeated submission
+	isConfirmed bool                  // the form has come with a right code or passkey
+	isCodeWrong bool
+
+	// The rest is what the next page shows besides its own data.
+	isShownAgain bool   // its handler runs on behalf of another request
+	address      string // that opens it, if it answers a form and is not that route's page
+	status       int
+	cause        error // of the refusal
+	trouble      *ui.Trouble
+	mistakes     []form.Mistake
+	inputs       []*form.Input
+	download     *ui.Carried
+}
+
+func (c *Console) newContext(w http.ResponseWriter, r *http.Request, who access.Caller, operation string) *requestContext {
+	return &requestContext{
+		Console:   c,
+		w:         w,
+		r:         r,
+		who:       who,
+		operation: operation,
+		form:      &form.Submission{Input: &form.Input{}},
+		status:    http.StatusOK,
+	}
 }
 
 func (v *requestContext) ctx() context.Context { return v.r.Context() }
 
-// parseForm parses the request's form into v.r.PostForm.
-func (v *requestContext) parseForm() error {
-	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxForm)
-	if err := v.r.ParseForm(); err != nil {
-		var large *http.MaxBytesError
-		if errors.As(err, &large) {
-			return err
-		}
-		return problem.New(problem.Malformed, "the form cannot be read")
-	}
-	return nil
-}
-
-// idempotencyKey returns the value that detects a repeated submission of the form. Every form has an idempotency
-// key.
-func (v *requestContext) idempotencyKey() (*proposal.Idempotency, error) {
-	key := v.r.PostForm.Get("key")
-	if len(key) == 0 || len(key) > 255 {
-		return nil, problem.New(problem.BadValue,
-			"the form has no idempotency key").WithField("key").WithAdvice("open the page again, and send the form from there")
-	}
-	return v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256([]byte(v.r.URL.Path+"\n"+v.r.PostForm.Encode())))
-}
-
-// newForm returns the fields that every form has, with a new idempotency key.
-func newForm() ui.Form { return ui.Form{Key: rand.Text()} }
-
-// render responds with a page and status 200.
+// render responds with a page. Its status is that of the refusal which it shows, if any.
 func (v *requestContext) render(title string, p ui.Page) error {
-	return v.renderStatus(http.StatusOK, title, p)
+	return v.renderStatus(v.status, title, p)
 }
 
 func (v *requestContext) renderStatus(code int, title string, p ui.Page) error {
@@ -85,21 +76,10 @@ func (v *requestContext) renderStatus(code int, title string, p ui.Page) error {
 	case *ui.NewVerification, *ui.Progress: // only these take pictures
 		v.w.Header().Set("Permissions-Policy", "camera=(self), microphone=(), geolocation=()")
 	}
-	return v.send(code, "text/html; charset=utf-8", b.Bytes())
-}
-
-// redirect responds with 303 See Other. query holds alternating names and values.
-func (v *requestContext) redirect(path string, query ...string) error {
-	q := url.Values{}
-	for i := 0; i < len(query); i += 2 {
-		q.Set(query[i], query[i+1])
+	if v.isShownAgain {
+		v.w.Header().Del("Refresh") // it would lose the input
 	}
-	if len(q) > 0 {
-		path += "?" + q.Encode()
-	}
-	v.w.Header().Set("Location", path)
-	v.w.WriteHeader(http.StatusSeeOther)
-	return nil
+	return v.send(code, "text/html; charset=utf-8", v.completeForms(b.Bytes()))
 }
 
 // buildLayout returns the parts that surround every page: title, user name, branding and menu.
@@ -108,6 +88,12 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 	s := &ui.Shell{Title: title, Nonce: rand.Text(), Done: cmp.Or(caseFlash(done, v.r.URL.Query().Get("case")), flashMessage(done)), Demo: v.isDemo()}
 	s.Trial = v.State != nil && v.State.IsTrial() // the page of a node that is still starting has no services
 	s.Help = helpFor(v.r.URL.Path)
+	s.Trouble = v.trouble
+	s.Download = v.download
+	s.HasInput = v.hasInput()
+	if v.r.Method == http.MethodPost || (v.isShownAgain && v.form.Action != "") {
+		s.Address = v.pageAddress()
+	}
 	if v.who.Client == "" {
 		return s, nil
 	}
@@ -147,6 +133,11 @@ func flashMessage(what string) string {
 	return map[string]string{
 		"client-created":     "The client was created.",
 		"client-branch":      "The branch was saved.",
+		"vouching-yes":       "The client may vouch now.",
+		"vouching-no":        "The client can no longer vouch.",
+		"rescreening-":       "The pace was saved.",
+		"rescreening-start":  "The rescreening is running.",
+		"rescreening-pause":  "The rescreening is paused.",
 		"client-revoked":     "The client was revoked.",
 		"overlap-ended":      "Only the newest key works now.",
 		"webhook-changed":    "The webhook was changed.",
@@ -165,9 +156,13 @@ func flashMessage(what string) string {
 		"erased":             "The person was erased.",
 		"recovered":          "This recovery code is used up. If you have lost your phone, set up another one below.",
 		"account":            "Your account was changed.",
-		"staff":              "The user was updated and signed out.",
+		"changeUser":         "The roles were saved, and the user was signed out.",
+		"setUserBranch":      "The branch was saved, and the user was signed out.",
+		"signOutUser":        "The user was signed out everywhere.",
+		"disableUser":        "The user was disabled and signed out.",
 		"signed-out":         "You are signed out.",
-		"retention":          "The retention settings were updated.",
+		"retention":          "The new retention periods apply now.",
+		"retention-approved": "Approved. The new retention periods take effect in a day.",
 		"held":               "The hold is active.",
 		"lifted":             "The hold was lifted.",
 		"counts":             "Published. The change is active on all nodes.",
@@ -228,99 +223,6 @@ func flashMessage(what string) string {
 		"proposal-approved":  "The request is approved, and has taken effect.",
 		"finding-kept":       "The finding stands.",
 	}[what]
-}
-
-// formError is the error for a rejected form. Console.WriteError shows the form again with the user's input
-// and the reason.
-type formError struct {
-	title string
-	page  formPage
-	err   error
-}
-
-type formPage interface {
-	ui.Page
-	SetError(*ui.Trouble)
-}
-
-func (a *formError) Error() string { return a.err.Error() }
-func (a *formError) Unwrap() error { return a.err }
-
-// WriteError responds with a page that explains why a request was refused. cause is the error that p was
-// derived from.
-func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.Caller, p *problem.Problem, cause error) error {
-	v := &requestContext{Console: c, w: w, r: r, who: who}
-	if p.Kind == problem.Unauthorized || p.Kind == problem.SignedOut {
-		if r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Dest") != "empty" {
-			return v.redirect("/console/sign-in", "next", r.URL.RequestURI())
-		}
-		return v.renderStatus(http.StatusUnauthorized, "Signed out",
-			&ui.MessagePage{Trouble: ui.Trouble{Title: "You are signed out", Detail: "Nothing was changed.", Request: who.Request},
-				Link: "/console/sign-in", LinkText: "Sign in"})
-	}
-	if p.Kind == problem.Sealed && who.HasRole(access.PlatformAdmin) {
-		return v.renderStatus(p.Kind.Status(), "Sealed", v.sealedPage())
-	}
-	if p.Kind == problem.AwaitsApproval {
-		return v.showAwaiting(p)
-	}
-	if p.After > 0 {
-		w.Header().Set("Retry-After", strconv.Itoa(int(p.After/time.Second)+1))
-	}
-	t := ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Field: p.Field, Request: who.Request}
-	t.Runbook = runbookFor(p.Kind)
-	if p.Kind == problem.BadValue { // a slip in a form needs no reference to the node's log
-		t.Title, t.Request = "Check what you entered", ""
-	}
-	if p.Kind == problem.CaseClosed { // the detail says what state the case is in
-		t.Title, t.Detail = strings.TrimSuffix(t.Detail, "."), ""
-	}
-	if p.Kind == problem.Forbidden {
-		explainForbidden(&t, p)
-	}
-	t.Title = cmp.Or(p.Heading, t.Title)
-	if p.Kind == problem.NoRoute {
-		t.Title, t.Detail = "There is no such page", ""
-	}
-	if strings.Contains(t.Next, "/v1/") { // advice meant for API clients
-		t.Next = ""
-	}
-	var form *formError
-	if errors.As(cause, &form) {
-		form.page.SetError(&t)
-		return v.renderStatus(p.Kind.Status(), form.title, form.page)
-	}
-	return v.renderStatus(p.Kind.Status(), t.Title, &ui.MessagePage{Trouble: t})
-}
-
-// explainForbidden rewords a refusal for a person, who knows neither credentials nor routes nor the API's names of roles.
-func explainForbidden(t *ui.Trouble, p *problem.Problem) {
-	t.Title = "You are not allowed to do this"
-	if p.Next == "" {
-		t.Next = "If you need it for your work, ask your administrator."
-	}
-	if route, roles, found := strings.Cut(p.Detail, " requires the role "); found && strings.Contains(route, " /") {
-		var names []string
-		for role := range strings.SplitSeq(roles, ", ") {
-			names = append(names, wording.Role(access.Role(role)))
-		}
-		t.Detail = "It needs the role " + strings.Join(names, " or ") + "."
-	}
-}
-
-// WriteWaitingPage responds with a page that explains why the node is not ready yet. The browser reloads it
-// automatically.
-func WriteWaitingPage(w http.ResponseWriter, p *problem.Problem, request string) error {
-	look, err := ui.New()
-	if err != nil {
-		return err
-	}
-	c := &Console{ui: look}
-	w.Header().Set("Refresh", "5")
-	SetSecurityHeaders(w.Header())
-	v := &requestContext{Console: c, w: w, r: &http.Request{URL: &url.URL{}}}
-	t := ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Runbook: runbookFor(p.Kind), Request: request}
-	return v.renderStatus(p.Kind.Status(), t.Title, &ui.MessagePage{Trouble: t})
 }
 
 func toSentence(s string) string { return wording.Sentence(s) }

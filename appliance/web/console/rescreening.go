@@ -18,7 +18,7 @@ func (v *requestContext) rescreeningPage() (*ui.FullRescreening, error) {
 		return nil, err
 	}
 	paused := f.Stage() == screening.Paused
-	p := &ui.FullRescreening{Form: newForm(), Summary: f.Summary(), Pending: f.IsPending(),
+	p := &ui.FullRescreening{Summary: f.Summary(), Pending: f.IsPending(),
 		MayChange: v.who.CanAccess(v.pages["controlRescreening"].Route), MayStart: paused || f.GetStartedNs() == 0, MayPause: !paused,
 		Started: timeFromNs(f.GetStartedNs()), Alerts: int(f.GetAlerts()), Cases: int(f.GetCases()), Open: f.OpenCases,
 		MaxOpen: strconv.Itoa(int(f.GetMaxOpen())), DeadlineDays: strconv.Itoa(int(f.GetDeadlineDays())),
@@ -41,15 +41,8 @@ func (v *requestContext) controlRescreening() error {
 		return &n
 	}
 	in := screening.RescreeningControl{Action: form.Get("step"), MaxOpen: number("max_open"), DeadlineDays: number("deadline_days")}
-	if _, cause := v.Screening.ControlFullRescreening(v.ctx(), v.who, in, v.idem); cause != nil {
-		p, err := v.rescreeningPage()
-		if err != nil {
-			return cause
-		}
-		p.MaxOpen, p.DeadlineDays = form.Get("max_open"), form.Get("deadline_days")
-		return &formError{rescreeningTitle, p, cause}
-	}
-	return v.redirect("/console/rescreening", "done", "counts")
+	_, err := v.Screening.ControlFullRescreening(v.ctx(), v.who, in, v.idem)
+	return v.back("rescreening-"+in.Action, err)
 }
 
 // rescreeningNotice returns the stage of an unfinished full rescreening, or "" if there is none or the user

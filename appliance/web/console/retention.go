@@ -65,7 +65,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Retention{Form: newForm(), Periods: periodViews(customers.DefaultPeriods()), Until: in.Get("until"), Holder: v.who.HasRole(access.Compliance)}
+	p := &ui.Retention{Periods: periodViews(customers.DefaultPeriods()), Until: in.Get("until"), Holder: v.who.HasRole(access.Compliance)}
 	p.TakesTwo = v.takesTwo()
 	if r.Periods != nil {
 		p.Kept, p.Periods = periodsText(r.Periods), periodViews(r.Periods)
@@ -156,57 +156,34 @@ func (v *requestContext) formPeriods() *command.Periods {
 	return &command.Periods{Pictures: of("pictures"), Templates: of("templates"), Results: of("results"), Recordings: of("recordings")}
 }
 
-// finishRetentionForm redirects to the retention page or, if err is not nil, shows the form again with the
-// error.
-func (v *requestContext) finishRetentionForm(err error, done string) error {
-	if customer := v.r.PostForm.Get("customer"); err == nil && id.Check(id.Subject, customer) == nil { // the form is on that page
-		return v.redirect("/console/customers/"+customer, "purpose", v.r.PostForm.Get("purpose"), "done", done)
-	}
-	if err == nil {
-		return v.redirect(v.pageAfterApproval("/console/retention"), "done", done)
-	}
-	p, failed := v.retentionPage()
-	if failed != nil {
-		return err
-	}
-	in := v.r.PostForm
-	if p.Typed = (ui.HoldForm{Held: in.Get("held"), Reason: in.Get("reason"), Until: in.Get("until")}); in.Has("results") {
-		p.Periods = periodViews(v.formPeriods())
-	}
-	return &formError{"Retention", p, err}
-}
-
 func (v *requestContext) setRetention() error {
-	_, err := v.Retention.Propose(v.ctx(), v.who, v.formPeriods())
-	return v.finishRetentionForm(err, "retention")
+	return v.afterRetentionChange(v.Retention.Propose(v.ctx(), v.who, v.formPeriods()))
 }
 
 func (v *requestContext) approveRetention() error {
-	idem, err := v.idempotencyKey()
-	if err == nil {
-		_, err = v.Retention.Approve(v.ctx(), v.who, v.formPeriods(), idem)
-	}
-	return v.finishRetentionForm(err, "retention")
+	_, err := v.Retention.Approve(v.ctx(), v.who, v.formPeriods(), v.idem)
+	return v.back("retention-approved", err)
 }
 
 func (v *requestContext) withdrawRetention() error {
-	idem, err := v.idempotencyKey()
-	if err == nil {
-		_, err = v.Retention.Withdraw(v.ctx(), v.who, idem)
-	}
-	return v.finishRetentionForm(err, "retention")
+	_, err := v.Retention.Withdraw(v.ctx(), v.who, v.idem)
+	return v.back("dropped", err)
 }
 
 func (v *requestContext) undoRetention() error {
 	version, err := strconv.ParseUint(v.r.PostForm.Get("version"), 10, 64)
 	if err != nil || version == 0 {
-		return v.finishRetentionForm(problem.New(problem.BadValue, "choose a version"), "")
+		return problem.New(problem.BadValue, "choose a version")
 	}
-	idem, err := v.idempotencyKey()
-	if err == nil {
-		_, err = v.Retention.Undo(v.ctx(), v.who, version, idem)
+	return v.afterRetentionChange(v.Retention.Undo(v.ctx(), v.who, version, v.idem))
+}
+
+// afterRetentionChange says whether new periods apply, or are only proposed.
+func (v *requestContext) afterRetentionChange(r *command.Retention, err error) error {
+	if r.GetNext() != nil {
+		return v.back("waits", err)
 	}
-	return v.finishRetentionForm(err, "retention")
+	return v.back("retention", err)
 }
 
 func (v *requestContext) setHold() error {
@@ -218,10 +195,10 @@ func (v *requestContext) setHold() error {
 	if err == nil {
 		_, err = v.Retention.PlaceHold(v.ctx(), v.who, strings.TrimSpace(in.Get("held")), in.Get("reason"), until)
 	}
-	return v.finishRetentionForm(err, "held")
+	return v.back("held", err)
 }
 
 func (v *requestContext) liftHold() error {
 	_, err := v.Retention.LiftHold(v.ctx(), v.who, v.r.PostForm.Get("held"))
-	return v.finishRetentionForm(err, "lifted")
+	return v.back("lifted", err)
 }

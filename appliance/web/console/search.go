@@ -21,9 +21,9 @@ func (v *requestContext) find() error {
 			return v.redirect(path + named)
 		}
 	}
-	p := &ui.Search{Form: newForm(), Text: text, Names: session.IsStaff(v.who), MayStart: v.mayOpen("openNewVerification")}
+	p := &ui.Search{Text: text, Names: session.IsStaff(v.who), MayStart: v.mayOpen("openNewVerification")}
 	if err := directory.CheckQuery(text); err != nil {
-		return &formError{"Customers", p, err}
+		return err
 	}
 	found, err := v.sessionByShortID(text)
 	switch {
@@ -36,7 +36,7 @@ func (v *requestContext) find() error {
 		err = v.findByReference(p)
 	}
 	if err != nil {
-		return &formError{"Customers", p, err}
+		return err
 	}
 	return v.render("Customers", p)
 }

@@ -40,7 +40,7 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 		p.Case = s.Case
 	}
 	if v.mayOpen("openCorrection") {
-		p.Form, p.Reopenings = newForm(), v.reopenings(s)
+		p.Reopenings = v.reopenings(s)
 		p.MayDetach, p.CheckReference = s.State != state.Erased && !p.Monitoring, s.CheckReference
 	}
 	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0

@@ -58,13 +58,13 @@ func sessionStatus(s string) ui.Status {
 
 func (v *requestContext) showSessions() error {
 	in := v.r.URL.Query()
-	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
+	p := &ui.Search{SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
 	if v.mayOpen("openExport") {
 		p.Export = exportPath + "?" + in.Encode()
 	}
 	p.Names = session.IsStaff(v.who)
 	if err := v.listSessions(p, in); err != nil {
-		return &formError{"Customers", p, err}
+		return err
 	}
 	return v.render("Customers", p)
 }
@@ -180,7 +180,7 @@ const (
 )
 
 func (v *requestContext) exportPage(in url.Values) *ui.Export {
-	return &ui.Export{Form: newForm(), SessionFilter: filterView(in), Purposes: purposeOptions(in.Get("purpose")), MayAudit: v.mayOpen("exportLog"),
+	return &ui.Export{SessionFilter: filterView(in), Purposes: purposeOptions(in.Get("purpose")), MayAudit: v.mayOpen("exportLog"),
 		Separators: selectOption(in.Get("separator"), ui.Option{Value: "comma", Text: "Comma"}, ui.Option{Value: "semicolon", Text: "Semicolon"})}
 }
 
@@ -197,8 +197,5 @@ func (v *requestContext) exportSessions() error {
 	if err == nil {
 		err = v.ExportSessions(v.w, v.r, v.who, q, csvSeparator(in))
 	}
-	if err != nil {
-		return &formError{exportTitle, v.exportPage(in), err}
-	}
-	return nil
+	return err
 }

@@ -14,28 +14,19 @@ import (
 
 func (v *requestContext) showSignIn() error {
 	in := v.r.URL.Query()
-	p, err := v.signInPage(in.Get("organisation"), in.Get("next"))
+	e, err := v.Staff.SignInOptions(in.Get("organisation"), v.visitor().Origin)
 	if err != nil {
 		return err
 	}
-	return v.render("Sign in", p)
-}
-
-// signInPage builds a tenant's sign-in page. next is the page to open afterwards.
-func (v *requestContext) signInPage(tenant, next string) (*ui.SignIn, error) {
-	e, err := v.Staff.SignInOptions(tenant, v.visitor().Origin)
-	if err != nil {
-		return nil, err
-	}
-	p := &ui.SignIn{Form: newForm(), Organisation: e.Organisation, Tenant: e.Tenant, Next: safeRedirect(next), Provider: e.Provider}
+	p := &ui.SignIn{Organisation: e.Organisation, Tenant: e.Tenant, Next: safeRedirect(in.Get("next")), Provider: e.Provider}
 	if e.Passkeys {
 		asked, err := v.Staff.BeginPasskeyLogin(e.Tenant, v.visitor().Origin)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		p.Passkey = passkeyView(asked)
 	}
-	return p, nil
+	return v.render("Sign in", p)
 }
 
 func passkeyView(c *staff.Challenge) *ui.Passkey {
@@ -57,16 +48,10 @@ func (v *requestContext) passkeyAnswer() staff.ChallengeResponse {
 	return staff.ChallengeResponse{Ticket: v.r.PostForm.Get("ticket"), Response: []byte(v.r.PostForm.Get("response"))}
 }
 
-// finishSignIn redirects a signed-in user to the requested page, or shows the form again after a refusal.
+// finishSignIn redirects a signed-in user to the requested page.
 func (v *requestContext) finishSignIn(done *staff.SignInResult, err error) error {
-	in := v.r.PostForm
 	if err != nil {
-		p, failed := v.signInPage(in.Get("tenant"), in.Get("next"))
-		if failed != nil {
-			return err
-		}
-		p.Login = in.Get("login")
-		return &formError{"Sign in", p, err}
+		return err
 	}
 	v.setLoginCookies(done)
 	if done.Unset {
@@ -75,7 +60,7 @@ func (v *requestContext) finishSignIn(done *staff.SignInResult, err error) error
 	if done.Recovered {
 		return v.redirect("/console/account", "done", "recovered")
 	}
-	return v.redirect(cmp.Or(safeRedirect(in.Get("next")), "/console"))
+	return v.redirect(cmp.Or(safeRedirect(v.typed("next")), "/console"))
 }
 
 // redirectToProvider sends the browser to the tenant's identity provider.
@@ -140,10 +125,7 @@ func (v *requestContext) providerCallback() error {
 // signOutByProvider accepts a back-channel logout. The sender is a server, so the answers are those of the
 // specification, not pages.
 func (v *requestContext) signOutByProvider() error {
-	err := v.parseForm()
-	if err == nil {
-		err = v.Staff.EndProviderLogins(v.ctx(), v.who, v.r.URL.Query().Get("organisation"), v.r.PostForm.Get("logout_token"))
-	}
+	err := v.Staff.EndProviderLogins(v.ctx(), v.who, v.r.URL.Query().Get("organisation"), v.r.PostForm.Get("logout_token"))
 	var refused *problem.Problem
 	if !errors.As(err, &refused) || refused.Kind.Status() >= http.StatusTooManyRequests {
 		return err
@@ -179,7 +161,7 @@ func (v *requestContext) showInvitation() error {
 	if err != nil {
 		return err
 	}
-	return v.render("Welcome", &ui.Invitation{Form: newForm(), Organisation: i.Organisation, Name: i.Name, Roles: roleNames(i.Roles),
+	return v.render("Welcome", &ui.Invitation{Organisation: i.Organisation, Name: i.Name, Roles: roleNames(i.Roles),
 		Until: i.Until, Link: link})
 }
 

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
 	"gatehouse/ui"
+	"gatehouse/ui/form"
 )
 
 const ssoTitle = "Single sign-on"
@@ -59,12 +60,12 @@ func fillProviderForm(p *ui.SingleSignOn, n staff.ProviderSettings) {
 	}
 }
 
-// readProviderForm returns the settings in the form, and puts them into the page in case it is shown again.
-func (v *requestContext) readProviderForm(p *ui.SingleSignOn) staff.ProviderSettings {
+// readProviderForm returns the settings in the form.
+func (v *requestContext) readProviderForm() staff.ProviderSettings {
 	n := staff.ProviderSettings{Name: v.typed("name"), Issuer: v.typed("issuer"), Client: v.typed("client"), Authority: v.typed("authority"),
 		Claim: v.typed("claim"), Scopes: strings.Fields(v.typed("scopes")), FormPost: v.typed("mode") == "form_post"}
-	if p.TypedSecret, p.NoSecret = v.typed("secret"), v.typed("no_secret") != ""; p.TypedSecret != "" || p.NoSecret {
-		n.Secret = &p.TypedSecret
+	if v.typed("secret") != "" || v.typed("no_secret") != "" {
+		n.Secret = new(v.typed("secret"))
 	}
 	for _, r := range groupRoles() {
 		for line := range strings.Lines(v.typed("groups." + string(r))) {
@@ -73,55 +74,56 @@ func (v *requestContext) readProviderForm(p *ui.SingleSignOn) staff.ProviderSett
 			}
 		}
 	}
-	fillProviderForm(p, n)
 	return n
 }
 
-// runProviderCheck checks the settings and puts the findings into the page.
-func (v *requestContext) runProviderCheck(p *ui.SingleSignOn, n staff.ProviderSettings) error {
-	found, err := v.Staff.CheckProvider(v.ctx(), v.who, n, v.visitor().Origin, v.idem)
+// checkProvider shows what the check of the form's settings has found. On "Check and save", it stores settings that pass. The
+// user can overrule the check, because the provider may be down or not be set up yet.
+func (v *requestContext) checkProvider() error {
+	saves := v.operation == "setProvider"
+	if saves && v.typed("unchecked") != "" {
+		return v.saveProvider()
+	}
+	found, failure := v.Staff.CheckProvider(v.ctx(), v.who, v.readProviderForm(), v.visitor().Origin, v.idem)
+	if errors.Is(failure, problem.New(problem.BadValue, "")) {
+		return failure
+	}
+	if failure == nil && saves && found.Passed() {
+		return v.saveProvider()
+	}
+
+	p, err := v.ssoPage()
 	if err != nil {
 		return err
 	}
+	p.Overridable = saves
+	p.TypedSecret = v.typed("secret") // a check is a step towards saving, and must not cost the secret
+	if failure != nil {
+		return v.renderRefused(ssoTitle, p, failure)
+	}
 	labels := map[string]string{"issuer": "Issuer", "authority": "CA certificates", "secret": "Client ID and secret", "scopes": "Scopes",
 		"form_post": "Response mode"}
-	p.Checked, p.Passed = true, found.Passed()
+	p.Checked = true
+	p.Passed = found.Passed()
 	for _, f := range found {
 		p.Findings = append(p.Findings, ui.Finding{Field: f.Field, Label: cmp.Or(labels[f.Field], f.Field), Text: toSentence(f.Text), Warning: f.Warning})
+		if !f.Warning {
+			v.mistakes = append(v.mistakes, form.Mistake{Field: f.Field, Text: toSentence(f.Text)})
+		}
 	}
-	return nil
-}
-
-func (v *requestContext) checkProvider(p *ui.SingleSignOn) error {
-	if err := v.runProviderCheck(p, v.readProviderForm(p)); err != nil {
-		return err
+	if saves {
+		v.status = http.StatusUnprocessableEntity
 	}
+	v.keepInput()
 	return v.render(ssoTitle, p)
 }
 
-// saveProvider stores settings that pass the check. The user can overrule it, because the provider may be down or
-// not be set up yet.
-func (v *requestContext) saveProvider(p *ui.SingleSignOn) error {
-	n := v.readProviderForm(p)
-	if v.typed("unchecked") == "" {
-		err := v.runProviderCheck(p, n)
-		if p.Overridable = !p.Passed && !errors.Is(err, problem.New(problem.BadValue, "")); err != nil {
-			return err
-		}
-		if !p.Passed {
-			return v.renderStatus(http.StatusUnprocessableEntity, ssoTitle, p)
-		}
-	}
-	if _, err := v.Staff.SetProvider(v.ctx(), v.who, n); err != nil {
-		p.Checked = false // "The check passed" would contradict the refusal
-		return err
-	}
-	return v.redirect(ssoPath, "done", "provider-saved")
+func (v *requestContext) saveProvider() error {
+	_, err := v.Staff.SetProvider(v.ctx(), v.who, v.readProviderForm())
+	return v.back("provider-saved", err)
 }
 
-func (v *requestContext) removeProvider(*ui.SingleSignOn) error {
-	if _, err := v.Staff.RemoveProvider(v.ctx(), v.who); err != nil {
-		return err
-	}
-	return v.redirect(ssoPath, "done", "provider-removed")
+func (v *requestContext) removeProvider() error {
+	_, err := v.Staff.RemoveProvider(v.ctx(), v.who)
+	return v.back("provider-removed", err)
 }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"gatehouse/appliance/account/staff"
@@ -10,7 +9,6 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/id"
-	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -25,7 +23,7 @@ func (v *requestContext) staffPage() (*ui.Staff, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Staff{Form: newForm(), Roles: v.roleOptions(nil)}
+	p := &ui.Staff{Roles: v.roleOptions(nil)}
 	for _, u := range all {
 		if u.DeletedNs != 0 {
 			continue
@@ -91,33 +89,18 @@ func (v *requestContext) disableUser() error {
 
 // finishUserAction shows the staff page after an action on an account. A new invitation link is shown only this once.
 func (v *requestContext) finishUserAction(u *staff.User, err error) error {
-	if errors.Is(err, problem.New(problem.NotFound, "")) {
-		return err
+	if err != nil || u.Link == "" {
+		return v.back(v.operation, err)
 	}
-	if err == nil && u.Link == "" {
-		return v.redirect("/console/staff", "done", "staff")
-	}
-	p, failed := v.staffPage()
-	if failed != nil {
-		return cmp.Or(err, failed)
-	}
+	p, err := v.staffPage()
 	if err != nil {
-		p.Login, p.Name, p.Roles = v.r.PostForm.Get("login"), v.r.PostForm.Get("name"), v.roleOptions(v.r.PostForm["role"])
-		return &formError{"Staff and roles", p, err}
+		return err
 	}
 	p.Link, p.For = v.visitor().Origin+staff.LinkPath+u.Link, cmp.Or(u.Name, u.Login, u.Id)
 	return v.render("Staff and roles", p)
 }
 
 func (v *requestContext) deleteUser() error {
-	step := v.r.PostForm.Get("step")
-	if step == state.StepApprove {
-		if err := v.checkConfirmed(); err != nil {
-			return v.finishUserAction(nil, err)
-		}
-	}
-	if _, err := v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), step, v.idem); err != nil {
-		return v.finishUserAction(nil, err)
-	}
-	return v.redirect("/console/staff", "done", "user-"+v.stepTaken(step))
+	_, err := v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), v.typed("step"), v.idem)
+	return v.back("user-"+v.stepTaken(v.typed("step")), err)
 }

@@ -1,14 +1,9 @@
 package console
 
 import (
-	"errors"
-	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
-
-	"gatehouse/appliance/base/problem"
 
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/statistics"
@@ -123,7 +118,7 @@ func (v *requestContext) showTariff() error {
 }
 
 func (v *requestContext) tariffPage(values url.Values) *ui.Tariff {
-	p := &ui.Tariff{Form: newForm(), MayEdit: v.mayOpen("setTariff"), Fields: []ui.TariffField{
+	p := &ui.Tariff{MayEdit: v.mayOpen("setTariff"), Fields: []ui.TariffField{
 		{Name: "currency", Label: "Currency", Mode: "text", Hint: "Its code of three letters, such as EUR."},
 		{Name: "compute_hour", Label: "Compute, per hour", Mode: "decimal",
 			Hint: "One hour in which a worker verifies. To include idle time, divide the servers' cost by the hours that they are busy."},
@@ -144,17 +139,10 @@ func (v *requestContext) setTariff() error {
 	if err == nil {
 		_, err = v.Costs.SetTariff(v.ctx(), v.who, t)
 	}
-	if err == nil {
-		return v.redirect(reportsPage, "view", "cost", "done", "tariff")
+	if err != nil {
+		return err
 	}
-	page := v.tariffPage(v.r.PostForm)
-	var p *problem.Problem
-	if errors.As(err, &p) {
-		if i := slices.IndexFunc(page.Fields, func(f ui.TariffField) bool { return f.Name == p.Field }); i >= 0 {
-			p.Detail = fmt.Sprintf("%s: %s", page.Fields[i].Label, p.Detail)
-		}
-	}
-	return &formError{"Tariff", page, err}
+	return v.redirect(reportsPage, "view", "cost", "done", "tariff")
 }
 
 func tariffFromForm(in url.Values) (statistics.Tariff, error) {

@@ -46,7 +46,7 @@ type figures struct {
 	shortReason, retakeReason func(code string) string // labels, also for the tenant's own rules
 }
 
-// loadFigures runs the query in the page's address. If that fails, the result still describes the query.
+// loadFigures runs the query in the page's address.
 func (v *requestContext) loadFigures() (*figures, error) {
 	in := v.r.URL.Query()
 	f := &figures{chosen: url.Values{}, now: v.Now().UTC(), shortReason: v.shortReason, retakeReason: v.retakeReason}
@@ -65,9 +65,7 @@ func (v *requestContext) loadFigures() (*figures, error) {
 		}
 	}
 	report, err := v.Statistics.Report(v.ctx(), v.who, q)
-	if f.Report = report; err != nil {
-		f.Report = &statistics.Report{Query: q}
-	}
+	f.Report = report
 	return f, err
 }
 

@@ -31,11 +31,11 @@ type reportTab struct {
 
 func (v *requestContext) showReports() error {
 	f, err := v.loadFigures()
+	if err != nil {
+		return err
+	}
 	view := v.r.URL.Query().Get("view")
 	p := &ui.Reports{ReportFilter: f.filter(reportsPage, view), MayEvidence: v.mayOpen("downloadSecurityReport"), MayFaces: v.mayOpen("openFaceChanges")}
-	if err != nil {
-		return &formError{"Reports", p, err}
-	}
 	tabs := slices.DeleteFunc([]reportTab{
 		{"", "Volume and rates", true, fillVolume}, {"reasons", "Reasons", true, fillReasons},
 		{"review", "Review times", !f.Current.CasesWithheld, fillReviewTimes},

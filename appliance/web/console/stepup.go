@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -19,49 +18,58 @@ const (
 	confirmResponse = "confirm.response"
 )
 
-// requireStepUp wraps a form handler so that it requires recent authentication, not just a login cookie.
-// Otherwise it asks the user to confirm their identity, and then resubmits the original form.
+// takeConfirmation checks the code or the passkey that has come with a form, and takes it out of the form.
+func (v *requestContext) takeConfirmation() error {
+	code := v.typed(confirmCode)
+	answer := staff.ChallengeResponse{Ticket: v.typed(confirmTicket), Response: []byte(v.typed(confirmResponse))}
+	v.form.Drop(confirmCode, confirmTicket, confirmResponse)
+	if code == "" && len(answer.Response) == 0 {
+		return nil
+	}
+
+	l, err := v.currentLogin()
+	switch {
+	case err != nil:
+		return err
+	case l.HasRecentStepUp(v.Now()):
+	case code != "":
+		err = v.Staff.Confirm(v.ctx(), v.who, l, code)
+	default:
+		err = v.Staff.ConfirmPasskey(v.ctx(), v.visitor(), l, answer)
+	}
+	v.isConfirmed = err == nil
+	v.isCodeWrong = err != nil
+	return err
+}
+
+// requireStepUp wraps a form's handler so that it requires recent authentication, not just a login cookie.
 func requireStepUp(serve handler) handler {
 	return func(v *requestContext) error {
-		if err := v.parseForm(); err != nil {
+		if err := v.requireRecentAuth(); err != nil {
 			return err
 		}
-		l, err := v.currentLogin()
-		if err != nil {
-			return err
-		}
-		in := v.r.PostForm
-		code, answer := in.Get(confirmCode), staff.ChallengeResponse{Ticket: in.Get(confirmTicket), Response: []byte(in.Get(confirmResponse))}
-		for _, name := range []string{confirmCode, confirmTicket, confirmResponse} {
-			in.Del(name)
-		}
-		switch {
-		case l.HasRecentStepUp(v.Now()):
-		case code != "":
-			err = v.Staff.Confirm(v.ctx(), v.who, l, code)
-		case len(answer.Response) > 0:
-			err = v.Staff.ConfirmPasskey(v.ctx(), v.visitor(), l, answer)
-		default:
-			err = stepUpError()
-		}
-		if err == nil {
-			return serve(v)
-		}
-		p, failed := v.stepUpPage(in)
-		if failed != nil {
-			return err
-		}
-		p.First = errors.Is(err, problem.New(problem.ConfirmFirst, ""))
-		return &formError{"Confirm", p, err}
+		return serve(v)
 	}
 }
 
+// download is like requireStepUp for a form that responds with a file. A file leaves the browser on the page that it was on, so
+// after a confirmation the form's page comes back first, and sends the form again.
+func download(serve handler) handler {
+	return requireStepUp(func(v *requestContext) error {
+		if !v.isConfirmed {
+			return serve(v)
+		}
+		v.download = v.carry()
+		v.keepInput()
+		return v.showPage(v.formPage())
+	})
+}
+
 // requireRecentAuth protects personal data outside the user's claimed cases from somebody who finds the
-// browser signed in. If the last authentication is too old, it asks for a confirmation that leads back to the
-// page.
+// browser signed in. Its error leads to askForCode.
 func (v *requestContext) requireRecentAuth() error {
 	l, err := v.currentLogin()
-	if err != nil || l.HasRecentStepUp(v.Now()) {
+	if err != nil || v.isConfirmed || l.HasRecentStepUp(v.Now()) {
 		return err
 	}
 	// That form asks on behalf of the change that it sends.
@@ -69,12 +77,7 @@ func (v *requestContext) requireRecentAuth() error {
 	if isReading && v.Staff.MayRead(l, cookieValue(v.r, activityCookie)) {
 		return nil
 	}
-	p, err := v.stepUpPage(url.Values{"next": {v.r.URL.RequestURI()}})
-	if err != nil {
-		return err
-	}
-	p.Action, p.First = continuePath, true
-	return &formError{"Confirm", p, stepUpError()}
+	return problem.New(problem.ConfirmFirst, "this action needs a confirmation that is less than %.0f minutes old", staff.StepUpTTL.Minutes())
 }
 
 // noteActivity prolongs the user's reading, unless the browser may have sent the request by itself.
@@ -88,10 +91,6 @@ func (v *requestContext) noteActivity() {
 	}
 }
 
-func stepUpError() error {
-	return problem.New(problem.ConfirmFirst, "this action needs a confirmation that is less than %.0f minutes old", staff.StepUpTTL.Minutes())
-}
-
 const continuePath = "/console/account/go-on"
 
 // continueAfterStepUp redirects to the page that asked for a confirmation.
@@ -99,18 +98,21 @@ func (v *requestContext) continueAfterStepUp() error {
 	return v.redirect(cmp.Or(safeRedirect(v.r.PostForm.Get("next")), "/console"))
 }
 
-// stepUpPage builds the confirmation page, which carries the fields of the original form.
-func (v *requestContext) stepUpPage(in url.Values) (*ui.StepUpPage, error) {
+// askForCode shows the page that asks for a confirmation, and then repeats the request.
+func (v *requestContext) askForCode() error {
 	a, err := v.Staff.Account(v.who)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p := &ui.StepUpPage{Action: v.r.URL.Path, Code: a.Password}
-	for name, values := range in {
-		for _, value := range values {
-			p.Fields = append(p.Fields, ui.Pair{Name: name, Value: value})
-		}
+	p := &ui.StepUpPage{Carried: v.carry(), Code: a.Password}
+	if v.r.Method != http.MethodPost {
+		p.Carried = &ui.Carried{Action: continuePath, Fields: []ui.Pair{{Name: "next", Value: v.r.URL.RequestURI()}}}
 	}
+	if !v.isCodeWrong {
+		v.trouble = nil
+	}
+	v.inputs = nil
+
 	if a.Provider {
 		p.Provider = "/console/sign-in/provider?" + url.Values{"organisation": {v.who.Tenant}, "again": {"yes"}}.Encode()
 	}
@@ -119,5 +121,5 @@ func (v *requestContext) stepUpPage(in url.Values) (*ui.StepUpPage, error) {
 			p.Passkey = passkeyView(asked)
 		}
 	}
-	return p, nil
+	return v.render("Confirm", p)
 }

@@ -17,7 +17,7 @@ const tenantsPath = "/console/tenants"
 // tenantRoutes returns the routes of the page Tenants.
 func tenantRoutes() []route {
 	change := func(operation, path string, leaves audit.Action, do func(v rc, tenant string) (done string, err error)) route {
-		return post(operation, tenantsPath+path, like(operation), leaves, 0, requireStepUp(func(v rc) error { return v.changeTenant(do) }))
+		return post(operation, tenantsPath+path, like(operation), leaves, 0, requireStepUp(func(v rc) error { return v.back(do(v, v.typed("tenant"))) }))
 	}
 	return []route{
 		get("openTenants", tenantsPath, like("listTenants"), "", 0, show("Tenants", rc.tenantsPage)),
@@ -34,7 +34,7 @@ func (v *requestContext) tenantsPage() (*ui.Tenants, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Tenants{Form: newForm()}
+	p := &ui.Tenants{}
 	for _, t := range rows {
 		one := ui.Tenant{ID: t.Id, Name: t.Name, Test: t.Test != "", Own: t.Id == v.who.Tenant, Created: timeFromNs(t.CreatedNs)}
 		switch {
@@ -55,15 +55,6 @@ func (v *requestContext) tenantsPage() (*ui.Tenants, error) {
 		p.Tenants = append(p.Tenants, one)
 	}
 	return p, nil
-}
-
-// changeTenant runs the handler of a form, and shows the page again with its result.
-func (v *requestContext) changeTenant(change func(v *requestContext, tenant string) (done string, err error)) error {
-	done, cause := change(v, v.r.PostForm.Get("tenant"))
-	if cause == nil {
-		return v.redirect(v.pageAfterApproval(tenantsPath), "done", done)
-	}
-	return refuseForm("Tenants", v.tenantsPage, cause)
 }
 
 func (v *requestContext) suspendTenant(tenant string) (string, error) {
@@ -90,7 +81,7 @@ func (v *requestContext) settleTenantRequest(tenant string) (string, error) {
 	isDeletion := func(r *command.TenantRequest) bool { return r.Id == request && r.Action == state.ActionDelete }
 	deletes := approve && slices.ContainsFunc(rows, func(t *command.Tenant) bool { return slices.ContainsFunc(t.Requests, isDeletion) })
 	if deletes && strings.TrimSpace(v.r.PostForm.Get("typed")) != tenant {
-		return "", problem.New(problem.BadValue, "the id that you typed is not the tenant's, so nothing was deleted").
+		return "", problem.New(problem.BadValue, "the id that you typed is not the tenant's, so nothing was deleted").WithField("typed").
 			WithAdvice("type the tenant's id to confirm the deletion")
 	}
 	t, err := v.Admin.SettleTenantRequest(v.ctx(), v.who, tenant, request, approve, nil)

@@ -3,7 +3,6 @@ package console
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/backup"
@@ -27,7 +26,7 @@ func (v *requestContext) tierPage() (*ui.StorageTier, error) {
 	if platform {
 		s, err = v.Tier.Check(v.ctx())
 	}
-	p := &ui.StorageTier{Form: newForm(), Enabled: s.Enabled, Platform: platform, MayChange: v.mayOpen("enableTier"), Days: suggestedTierDays}
+	p := &ui.StorageTier{Enabled: s.Enabled, Platform: platform, MayChange: v.mayOpen("enableTier"), Days: suggestedTierDays}
 	if err != nil || !platform {
 		return p, err
 	}
@@ -46,21 +45,19 @@ func (v *requestContext) tierPage() (*ui.StorageTier, error) {
 }
 
 func (v *requestContext) enableTier() error {
-	p, err := v.tierPage()
+	days, err := strconv.Atoi(v.typed("after_days"))
 	if err != nil {
-		return err
+		return problem.New(problem.BadValue, "enter the days as a whole number").WithField("after_days")
 	}
-	text := func(name string) string { return strings.TrimSpace(v.r.PostForm.Get(name)) }
-	p.Target, p.Days, p.AccessKey, p.Authority, p.TLS12 = text("target"), text("after_days"), text("access_key"), text("authority"), text("tls12") != ""
-	days, err := strconv.Atoi(p.Days)
-	if err != nil {
-		return &formError{tierTitle, p, problem.New(problem.BadValue, "enter the days as a whole number").WithField("after_days")}
-	}
-	unasked, err := v.Tier.Enable(v.ctx(), v.who, backup.Location{Address: p.Target, Access: backup.Credentials{Key: p.AccessKey, Secret: text("secret_key")},
-		Authority: p.Authority, AllowTLS12: p.TLS12}, days)
+	unasked, err := v.Tier.Enable(v.ctx(), v.who, backup.Location{
+		Address:    v.typed("target"),
+		Access:     backup.Credentials{Key: v.typed("access_key"), Secret: v.typed("secret_key")},
+		Authority:  v.typed("authority"),
+		AllowTLS12: v.typed("tls12") != "",
+	}, days)
 	switch {
 	case err != nil:
-		return &formError{tierTitle, p, err}
+		return err
 	case len(unasked) > 0:
 		return v.redirect(tierPath, "done", "tier-unchecked")
 	}
@@ -68,20 +65,8 @@ func (v *requestContext) enableTier() error {
 }
 
 func (v *requestContext) disableTier() error {
-	p, err := v.tierPage()
-	if err != nil {
-		return err
+	if address := v.typed("forget"); address != "" {
+		return v.back("tier-changed", v.Tier.Forget(v.ctx(), v.who, address))
 	}
-	switch form := v.r.PostForm; {
-	case form.Get("forget") != "":
-		err = v.Tier.Forget(v.ctx(), v.who, form.Get("forget"))
-	case form.Get("confirm") != "":
-		err = v.Tier.Disable(v.ctx(), v.who)
-	default:
-		err = problem.New(problem.BadValue, "tick the box to confirm").WithField("confirm")
-	}
-	if err != nil {
-		return &formError{tierTitle, p, err}
-	}
-	return v.redirect(tierPath, "done", "tier-changed")
+	return v.back("tier-changed", v.Tier.Disable(v.ctx(), v.who))
 }

@@ -27,7 +27,7 @@ func TestStorageTier(t *testing.T) {
 	if page := newUser(t, n, n.Tenant(t), "Max", access.Monitor).get(t, at).want(t, 200).has(t, "A storage tier is enabled").page; strings.Contains(page, dir) {
 		t.Error("another tenant sees the destination")
 	}
-	p.post(t, at+"/disable", nil).want(t, 400)
+	p.send(t, "POST", at+"/disable", nil).want(t, 200).has(t, "Stop using this destination?")
 	p.post(t, at+"/disable", url.Values{"confirm": {"yes"}}).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "There is no storage tier")
 }

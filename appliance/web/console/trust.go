@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"strings"
 
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/trust"
@@ -21,7 +20,6 @@ func (v *requestContext) showTrust() error {
 
 func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
 	p := &ui.Trust{
-		Form:        newForm(),
 		CSCAs:       len(s.CSCAs),
 		MayChange:   v.mayOpen("changeTrust"),
 		Unreadable:  s.Unreadable,
@@ -83,7 +81,7 @@ func (v *requestContext) importTrust() error {
 	change, release, err := v.ReceiveTrust(v.w, v.r)
 	defer release()
 	if err != nil {
-		return v.trustFormError(change, err)
+		return err
 	}
 	return v.proposeTrust(change)
 }
@@ -96,7 +94,7 @@ func (v *requestContext) proposeTrust(change trust.Change) error {
 	s, err := v.Trust.Propose(v.ctx(), v.who, change)
 	switch {
 	case err != nil:
-		return v.trustFormError(change, err)
+		return err
 	case len(s.Notes) > 0: // nothing was stored
 		return v.render("Trust store", v.trustPage(s))
 	case s.Pending == nil: // it has needed no approval
@@ -108,19 +106,7 @@ func (v *requestContext) proposeTrust(change trust.Change) error {
 func (v *requestContext) approveTrust() error {
 	approve := v.r.PostForm.Get("approve") == "yes"
 	if _, err := v.Trust.Resolve(v.ctx(), v.who, v.r.PostForm.Get("version"), approve, v.idem); err != nil {
-		return v.trustFormError(trust.Change{}, err)
+		return err
 	}
 	return v.redirect(trustPath, "done", map[bool]string{true: "trust-approved", false: "dropped"}[approve])
-}
-
-// trustFormError returns an error that shows the page again with the cause and the user's input.
-func (v *requestContext) trustFormError(change trust.Change, cause error) error {
-	s, err := v.Trust.Status(v.ctx(), v.who)
-	if err != nil {
-		return cause
-	}
-	p := v.trustPage(s)
-	p.RootSHA256, p.UIDAI = strings.Join(change.RootSHA256, ","), change.UIDAI
-	p.Wallet = change.Wallet
-	return &formError{"Trust store", p, cause}
 }

@@ -10,33 +10,32 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/engine/picture"
 	"gatehouse/ui"
+	"gatehouse/ui/form"
 )
 
 // maxUploadText limits a text field of a form with files. It fits the longest, a reason, in any script.
 const maxUploadText = 8 << 10
 
-// upload is a form with files that is in memory. It collects the mistakes in all of its fields, because a browser
-// makes the user choose every file again after each refusal.
+// upload is a form with files that is in memory. It collects the mistakes in all of its fields, so that the user sees them at once.
 type upload struct {
 	parts    map[string][]byte
 	release  func()
-	mistakes map[string]string // by field
-	failed   error             // a problem that is no field's fault
+	mistakes *[]form.Mistake // of the request
+	failed   error           // a problem that is no field's fault
 }
 
-// receiveUpload reads a form with the given text and file fields. The caller must call release.
+// receiveUpload reads a form with the given text and file fields, and makes v.idem depend on its files. The caller must call release.
 func (v *requestContext) receiveUpload(texts, files []string) *upload {
-	most := map[string]int{"key": maxUploadText}
+	most := map[string]int{}
 	for _, name := range texts {
 		most[name] = maxUploadText
 	}
 	for _, name := range files {
 		most[name] = picture.DefaultLimits().Bytes
 	}
-	u := &upload{mistakes: map[string]string{}}
+	u := &upload{mistakes: &v.mistakes}
 	var err error
 	u.parts, u.release, err = v.ReceiveForm(v.w, v.r, most)
 	var p *problem.Problem
@@ -45,9 +44,15 @@ func (v *requestContext) receiveUpload(texts, files []string) *upload {
 	case errors.As(err, &large):
 		u.failed = problem.New(problem.TooLarge, "the files together are larger than %d MB", large.Limit>>20).WithAdvice("save them with a lower resolution")
 	case errors.As(err, &p) && p.Kind == problem.TooLarge && slices.Contains(files, p.Field):
-		u.mistakes[p.Field] = fmt.Sprintf("The file is larger than %d MB.", most[p.Field]>>20)
-	default:
+		u.require(false, p.Field, fmt.Sprintf("The file is larger than %d MB.", most[p.Field]>>20))
+	case err != nil:
 		u.failed = err
+	default:
+		var digests strings.Builder
+		for _, name := range slices.Sorted(maps.Keys(u.parts)) {
+			fmt.Fprintf(&digests, "%s %x\n", name, sha256.Sum256(u.parts[name]))
+		}
+		v.idem, u.failed = v.stepKey(digests.String())
 	}
 	return u
 }
@@ -56,20 +61,10 @@ func (u *upload) text(name string) string {
 	return strings.TrimSpace(strings.ToValidUTF8(strings.ReplaceAll(string(u.parts[name]), "\r\n", "\n"), "\uFFFD"))
 }
 
-// value returns a text field as the form shows it again.
-func (u *upload) value(name string) ui.FormValue {
-	return ui.FormValue{Name: name, Value: u.text(name), Error: u.mistakes[name]}
-}
-
-// file returns a file field as the form shows it again.
-func (u *upload) file(name string) ui.FormValue {
-	return ui.FormValue{Name: name, Error: u.mistakes[name]}
-}
-
 // require notes the mistake in a field unless ok is true.
 func (u *upload) require(ok bool, field, mistake string) {
-	if !ok && u.mistakes[field] == "" {
-		u.mistakes[field] = mistake
+	if !ok && !slices.ContainsFunc(*u.mistakes, func(m form.Mistake) bool { return m.Field == field }) {
+		*u.mistakes = append(*u.mistakes, form.Mistake{Field: field, Text: mistake})
 	}
 }
 
@@ -95,40 +90,12 @@ func mistakeText(p *problem.Problem) string {
 
 // err returns why the form is refused so far, or nil.
 func (u *upload) err() error {
-	if u.failed != nil || len(u.mistakes) == 0 {
+	if u.failed != nil || len(*u.mistakes) == 0 {
 		return u.failed
 	}
-	return problem.New(problem.BadValue, "nothing was stored").WithAdvice("correct the marked fields; the browser does not keep files, so choose them again")
-}
-
-// form returns the fields that every form has. It keeps the key, so that sending the form again continues an
-// attempt that broke off.
-func (u *upload) form() ui.Form {
-	if key := u.text("key"); key != "" {
-		return ui.Form{Key: key}
-	}
-	return newForm()
-}
-
-// uploadKey returns the value that detects a repeated submission. It depends on the content, so that a form that was
-// reached with the Back button and filled in for somebody else counts as a new one.
-func (v *requestContext) uploadKey(u *upload) (*proposal.Idempotency, error) {
-	if u.text("key") == "" {
-		return nil, problem.New(problem.BadValue, "the form has no idempotency key").WithAdvice("send it again")
-	}
-	h := sha256.New()
-	for _, name := range slices.Sorted(maps.Keys(u.parts)) {
-		fmt.Fprintf(h, "%s %x\n", name, sha256.Sum256(u.parts[name]))
-	}
-	sum := [sha256.Size]byte(h.Sum(nil))
-	return v.Sessions.NewIdempotency(v.who, new(fmt.Sprintf("%s %x", v.r.URL.Path, sum)), sum)
+	return problem.New(problem.BadValue, "nothing was stored").WithAdvice("correct the marked fields")
 }
 
 func anyChosen(all []ui.Option) bool {
 	return slices.ContainsFunc(all, func(o ui.Option) bool { return o.Chosen && o.Value != "" })
-}
-
-// showBlank is like show for a form with files, before anything is typed into it.
-func showBlank[P ui.Page](title string, load func(rc, *upload) (P, error)) handler {
-	return show(title, func(v rc) (P, error) { return load(v, &upload{}) })
 }

@@ -45,8 +45,8 @@ func slotNames() (all []string) {
 	return all
 }
 
-func (s evidenceSlot) view(u *upload, required bool) ui.FileField {
-	return ui.FileField{FormValue: u.file(s.slot), Label: s.label, Icon: s.icon, Hint: s.hint, Required: required, Camera: s.icon}
+func (s evidenceSlot) view(required bool) ui.FileField {
+	return ui.FileField{Name: s.slot, Label: s.label, Icon: s.icon, Hint: s.hint, Required: required, Camera: s.icon}
 }
 
 // consentChannels returns the ways in which consent is given, with the API's values.
@@ -62,9 +62,8 @@ func consentFields() []string {
 }
 
 // consentForm offers the versions that the tenant knows, with their texts. Unless it refuses others, one can also be typed.
-func (v *requestContext) consentForm(u *upload) (ui.ConsentForm, error) {
-	f := ui.ConsentForm{Consent: u.value("consent"), Version: u.value("consent.text_version"), Channel: u.value("consent.channel"),
-		Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"), Day: u.value("consent.given_at")}
+func (v *requestContext) consentForm() (ui.ConsentForm, error) {
+	f := ui.ConsentForm{Channels: consentChannels("branch")}
 	settings, err := v.Policies.Settings(v.who.Tenant)
 	if err != nil {
 		return f, err
@@ -83,36 +82,25 @@ func (v *requestContext) consentForm(u *upload) (ui.ConsentForm, error) {
 	for _, version := range settings.Capture.OtherConsentVersions {
 		offer(version)
 	}
-	if !settings.Capture.RefuseUnknownConsent {
-		f.Other = u.value(otherVersionField)
-	}
-	if u.parts == nil { // a new form is for a customer at the counter; that they agreed is never preselected
-		f.Channels, f.When.Value = consentChannels("branch"), "now"
-		if len(f.Versions) == 1 {
-			f.Version.Value = f.Versions[0].Name
-		}
-	}
+	f.TakesOther = !settings.Capture.RefuseUnknownConsent
 	return f, nil
 }
 
-func (v *requestContext) newVerificationPage(u *upload) (*ui.NewVerification, error) {
-	consent, err := v.consentForm(u)
+func (v *requestContext) newVerificationPage() (*ui.NewVerification, error) {
+	consent, err := v.consentForm()
 	if err != nil {
 		return nil, err
 	}
 	kind := v.chosenKind()
-	p := &ui.NewVerification{Form: u.form(), Formats: format.Names(), Reference: u.value("reference"), ExpectedName: u.value("expected.name"),
-		ExpectedBirth: u.value("expected.birth_date"), ConsentForm: consent}
+	p := &ui.NewVerification{Formats: format.Names(), ConsentForm: consent}
 	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
-	if state.NeedsSelfie(kind) {
-		p.Attended = u.value(attendedField)
-	}
+	p.MayAttend = state.NeedsSelfie(kind)
 	for _, s := range evidenceSlots() {
 		if state.AcceptsSlot(kind, s.slot) {
-			p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(kind), s.slot)))
+			p.Files = append(p.Files, s.view(slices.Contains(state.RequiredSlots(kind), s.slot)))
 		}
 	}
-	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
+	p.Chip = ui.FileField{Name: chipField, Label: "Chip files", Icon: "id", Multiple: true,
 		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
 	return p, nil
 }
@@ -123,7 +111,7 @@ func (v *requestContext) startVerification() error {
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
-		return refuseForm(newVerificationTitle, func() (*ui.NewVerification, error) { return v.newVerificationPage(u) }, err)
+		return err
 	}
 	return v.redirect(progressPath(started))
 }
@@ -140,11 +128,7 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	if err := u.err(); err != nil {
 		return "", err
 	}
-	idem, err := v.uploadKey(u)
-	if err != nil {
-		return "", err
-	}
-	return v.Sessions.Start(v.ctx(), v.who, r, files, idem)
+	return v.Sessions.Start(v.ctx(), v.who, r, files, v.idem)
 }
 
 // sessionRequest completes a request with the customer that the form names, and notes the mistakes in u.

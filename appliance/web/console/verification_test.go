@@ -21,14 +21,19 @@ import (
 const newVerification = "/console/sessions/new"
 
 func uploadForm(t testing.TB, fields map[string]string) *appliancetest.Body {
-	var parts []appliancetest.Part
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		parts = append(parts, appliancetest.Part{Name: name, Bytes: []byte(fields[name])})
+	var pairs []string
+	for _, files := range []bool{false, true} { // as on the pages, they come last
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			if isFileField(name) == files {
+				pairs = append(pairs, name, fields[name])
+			}
+		}
 	}
-	if i := slices.IndexFunc(parts, func(p appliancetest.Part) bool { return p.Name == "file" }); i >= 0 { // as on the pages, it comes last
-		parts = slices.Concat(parts[:i], parts[i+1:], parts[i:i+1])
-	}
-	return appliancetest.Form(t, parts...)
+	return formOf(t, pairs...)
+}
+
+func isFileField(name string) bool {
+	return slices.Contains([]string{"file", "root", "face", "selfie", "document_front", "document_back"}, name)
 }
 
 // verificationForm returns a complete form with the given pictures, and then changed by the names and values in more.

@@ -24,7 +24,7 @@ func (v *requestContext) webhooksPage() (*ui.Webhooks, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", webhook.Subscription{})}
+	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: v.webhookForm("", webhook.Subscription{})}
 	for _, w := range all {
 		p.Webhooks = append(p.Webhooks, v.webhookView(w))
 	}
@@ -45,15 +45,15 @@ func fixedWebhooks(active *policy.WebhookEffect) *ui.FixedWebhooks {
 }
 
 // checkDuplicate asks before a second webhook gets an address. The API allows that, and so does the form once the user
-// agrees. own is the webhook that is being changed, if any.
-func (v *requestContext) checkDuplicate(f *ui.WebhookForm, own string) error {
+// agrees.
+func (v *requestContext) checkDuplicate() error {
 	all, err := v.Webhooks.Webhooks(v.ctx(), v.who)
 	if err != nil {
 		return err
 	}
-	same := slices.DeleteFunc(all, func(w api.Webhook) bool { return w.Url != f.URL })
-	f.Duplicate = len(same) > 0 && !slices.ContainsFunc(same, func(w api.Webhook) bool { return w.Id == own })
-	if !f.Duplicate || v.typed("duplicate") == "yes" {
+	same := slices.DeleteFunc(all, func(w api.Webhook) bool { return w.Url != v.typed("url") })
+	isDuplicate := len(same) > 0 && !slices.ContainsFunc(same, func(w api.Webhook) bool { return w.Id == v.r.PathValue("webhook") })
+	if !isDuplicate || v.typed("duplicate") == "yes" {
 		return nil
 	}
 	return problem.New(problem.Exists, "the receiver could get each event twice, signed with different secrets").WithField("url").
@@ -66,8 +66,8 @@ func (v *requestContext) webhookView(w api.Webhook) api.Webhook {
 	return w
 }
 
-func webhookForm(address string, s webhook.Subscription) ui.WebhookForm {
-	f := ui.WebhookForm{URL: address, Reference: s.Reference}
+func (v *requestContext) webhookForm(address string, s webhook.Subscription) ui.WebhookForm {
+	f := ui.WebhookForm{URL: address, Reference: s.Reference, Duplicate: v.isRefused(problem.Exists)}
 	texts := map[string]string{
 		state.EventDecided:          "A verification is decided",
 		state.EventReturned:         "Another picture is needed",
@@ -131,7 +131,7 @@ func deliveryFailureText(code string) string {
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
 func (v *requestContext) webhookDetail(w *api.Webhook) (*ui.WebhookDetail, error) {
 	p := &ui.WebhookDetail{Integration: v.newIntegration(), Webhook: v.webhookView(*w),
-		WebhookForm: webhookForm(w.Url, webhook.Subscription{Kinds: opt.Strings[string](opt.Value(w.Kinds)), Reference: opt.Value(w.WithSubjectRef),
+		WebhookForm: v.webhookForm(w.Url, webhook.Subscription{Kinds: opt.Strings[string](opt.Value(w.Kinds)), Reference: opt.Value(w.WithSubjectRef),
 			Types: append(opt.Strings[string](opt.Value(w.Events)), opt.Value(w.AdditionalEvents)...)})}
 	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
 	if err != nil {
@@ -142,15 +142,14 @@ func (v *requestContext) webhookDetail(w *api.Webhook) (*ui.WebhookDetail, error
 	return p, nil
 }
 
-func (v *requestContext) addWebhook(p *ui.Webhooks) error {
+func (v *requestContext) addWebhook() error {
 	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
-	p.WebhookForm = webhookForm(v.typed("url"), v.subscription())
-	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
+	if err := v.checkDuplicate(); err != nil {
 		return err
 	}
-	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.subscription(), v.idem)
+	w, err := v.Webhooks.Add(v.ctx(), v.who, v.typed("url"), v.subscription(), v.idem)
 	if err != nil {
 		return err
 	}
@@ -158,28 +157,30 @@ func (v *requestContext) addWebhook(p *ui.Webhooks) error {
 	if err != nil {
 		return err
 	}
+	v.address = webhooksPath + "/" + w.Id
 	return v.render(webhooksTitle, added)
 }
 
-func (v *requestContext) changeWebhook(p *ui.WebhookDetail) error {
-	p.WebhookForm = webhookForm(v.typed("url"), v.subscription())
-	if err := v.checkDuplicate(&p.WebhookForm, p.Webhook.Id); err != nil {
+func (v *requestContext) changeWebhook() error {
+	if err := v.checkDuplicate(); err != nil {
 		return err
 	}
-	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.Webhook.Id, p.URL, v.subscription()); err != nil {
-		return err
-	}
-	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-changed")
+	_, err := v.Webhooks.Change(v.ctx(), v.who, v.r.PathValue("webhook"), v.typed("url"), v.subscription())
+	return v.back("webhook-changed", err)
 }
 
-func (v *requestContext) deleteWebhook(p *ui.WebhookDetail) error {
-	if _, err := v.Webhooks.Remove(v.ctx(), v.who, p.Webhook.Id); err != nil {
+func (v *requestContext) deleteWebhook() error {
+	if _, err := v.Webhooks.Remove(v.ctx(), v.who, v.r.PathValue("webhook")); err != nil {
 		return err
 	}
 	return v.redirect(webhooksPath, "done", "webhook-deleted")
 }
 
-func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail) error {
+func (v *requestContext) addWebhookSecret() error {
+	p, err := v.webhookPage()
+	if err != nil {
+		return err
+	}
 	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
@@ -191,14 +192,16 @@ func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail) error {
 	return v.render(webhooksTitle, p)
 }
 
-func (v *requestContext) dropWebhookSecret(p *ui.WebhookDetail) error {
-	if _, err := v.Webhooks.DropSecret(v.ctx(), v.who, p.Webhook.Id); err != nil {
-		return err
-	}
-	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "secret-dropped")
+func (v *requestContext) dropWebhookSecret() error {
+	_, err := v.Webhooks.DropSecret(v.ctx(), v.who, v.r.PathValue("webhook"))
+	return v.back("secret-dropped", err)
 }
 
-func (v *requestContext) testWebhook(p *ui.WebhookDetail) error {
+func (v *requestContext) testWebhook() error {
+	p, err := v.webhookPage()
+	if err != nil {
+		return err
+	}
 	t, err := v.Webhooks.Test(v.ctx(), v.who, p.Webhook.Id, v.idem)
 	if err != nil {
 		return err
@@ -211,11 +214,9 @@ func (v *requestContext) testWebhook(p *ui.WebhookDetail) error {
 }
 
 // retryWebhook resends the event whose button was pressed, or else all.
-func (v *requestContext) retryWebhook(p *ui.WebhookDetail) error {
-	if _, err := v.Webhooks.Resend(v.ctx(), v.who, p.Webhook.Id, v.r.PostForm["event"], v.idem); err != nil {
-		return err
-	}
-	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-retried")
+func (v *requestContext) retryWebhook() error {
+	_, err := v.Webhooks.Resend(v.ctx(), v.who, v.r.PathValue("webhook"), v.r.PostForm["event"], v.idem)
+	return v.back("webhook-retried", err)
 }
 
 // subscription returns what a webhook's form asks for.
