@@ -19,6 +19,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -30,6 +31,32 @@ func TestKeysEnd(t *testing.T) {
 	}))
 	t.Run("an erasure is certified", func(t *testing.T) { testErasureCertificate(t, n) })
 	t.Run("all keys are replaced", func(t *testing.T) { testKeyRotation(t, n) })
+}
+
+// With the default schedule, the certificate of an erasure is complete within the day that the manual promises.
+func TestCertificateIsCompleteAfterADay(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond} }))
+	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	gone := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
+	office.Do(t, "DELETE", "/v1/subjects/"+gone+"?reason=subject_request", nil).Want(t, 200)
+	certificate := func() *appliancetest.Response {
+		return office.Do(t, "GET", "/v1/subjects/"+gone+"/certificate", nil).Want(t, 200)
+	}
+	require.Equal(t, "false", certificate().Text(t, "complete"), "at once")
+
+	const step = 20 * time.Minute // a longer one would count as a jump of the clock
+	var passed time.Duration
+	testwait.Until(t, func() bool {
+		if passed < 24*time.Hour {
+			passed += step
+			n.Clock.Advance(step)
+		}
+		op.Create(t) // tells the state the time, and grows the log
+		return certificate().Text(t, "complete") == "true"
+	}, func() string { return string(certificate().Body) })
+	assert.GreaterOrEqual(t, passed, 6*time.Hour, "erasures are collected first")
 }
 
 // testKeyRotation checks that sign-ins, known subjects and their data survive key rotation.

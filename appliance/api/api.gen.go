@@ -2048,7 +2048,10 @@ type Client struct {
 	Branch     *string          `json:"branch,omitempty"`
 	CreatedAt  time.Time        `json:"created_at"`
 	Credential ClientCredential `json:"credential"`
-	Id         string           `json:"id"`
+
+	// Etag For `If-Match`. Only in the list
+	Etag *string `json:"etag,omitempty"`
+	Id   string  `json:"id"`
 
 	// MayVouch The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators
 	MayVouch *bool `json:"may_vouch,omitempty"`
@@ -3171,6 +3174,9 @@ type Hold struct {
 
 // HoldRequest defines model for HoldRequest.
 type HoldRequest struct {
+	// LastDay In place of `until`: the hold lasts to the end of this day (YYYY-MM-DD) in the tenant's time zone
+	LastDay *string `json:"last_day,omitempty"`
+
 	// Reason Stored encrypted
 	Reason string `json:"reason"`
 
@@ -6146,7 +6152,10 @@ type User struct {
 	DeletedAt          *time.Time `json:"deleted_at,omitempty"`
 	DeletionProposedBy *string    `json:"deletion_proposed_by,omitempty"`
 	DisabledAt         *time.Time `json:"disabled_at,omitempty"`
-	Id                 string     `json:"id"`
+
+	// Etag For `If-Match`. Only in the list
+	Etag *string `json:"etag,omitempty"`
+	Id   string  `json:"id"`
 
 	// Link The invitation's path: `/console/invite/…`. Put `https://` and the console's host name before it. Shown only once
 	Link          *string    `json:"link,omitempty"`
@@ -6234,6 +6243,9 @@ type Webhook struct {
 
 	// Dropped Events that were deleted because more than 10000 were waiting or undelivered
 	Dropped int `json:"dropped"`
+
+	// Etag For `If-Match`. Only in the list
+	Etag *string `json:"etag,omitempty"`
 
 	// Events Absent: the default
 	Events *[]WebhookEvent `json:"events,omitempty"`
@@ -6447,6 +6459,9 @@ type ExportID = string
 // IdempotencyKey defines model for IdempotencyKey.
 type IdempotencyKey = string
 
+// IfMatch defines model for IfMatch.
+type IfMatch = string
+
 // Language defines model for Language.
 type Language = string
 
@@ -6497,6 +6512,9 @@ type BadMediaType = Problem
 
 // BadRequest defines model for BadRequest.
 type BadRequest = Problem
+
+// Changed defines model for Changed.
+type Changed = Problem
 
 // Conflict defines model for Conflict.
 type Conflict = Problem
@@ -7001,7 +7019,7 @@ type GetStatisticsParams struct {
 	// To Last day, as YYYY-MM-DD. Default: today
 	To *string `form:"to,omitempty" json:"to,omitempty"`
 
-	// Zone IANA time zone in which days begin. Default: UTC
+	// Zone IANA time zone in which days begin. Default: the tenant's
 	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
 
 	// Branch One of `branch_names`. Default: all

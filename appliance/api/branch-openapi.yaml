@@ -45,6 +45,9 @@ info:
     The same key with a different request is refused (422). Keys belong to the
     credential.
 
+    **Changing what you have read.** Send the `ETag` of an object as `If-Match`, and the request is
+    refused with 412 if the object has changed since. Users, clients and webhooks have it as `etag` in their lists.
+
     **Limits.** Pictures: JPEG, PNG, WebP, TIFF, BMP, HEIC, AVIF, JPEG 2000 or PDF, at
     most 100 MiB and 200 megapixels (16,384 × 12,288); liveness frames: 20 MiB. Pictures
     that must be decoded as a whole have lower limits (413): about 130 megapixels for
@@ -139,7 +142,7 @@ paths:
       parameters:
       - {name: from, in: query, description: "First day, as YYYY-MM-DD. Default: 29 days before the last", schema: {type: string}}
       - {name: to, in: query, description: "Last day, as YYYY-MM-DD. Default: today", schema: {type: string}}
-      - {name: zone, in: query, description: "IANA time zone in which days begin. Default: UTC", schema: {type: string}}
+      - {name: zone, in: query, description: "IANA time zone in which days begin. Default: the tenant's", schema: {type: string}}
       - {name: branch, in: query, description: "One of `branch_names`. Default: all", schema: {type: string}}
       - {name: bucket, in: query, description: "Default: by the length of the range", schema: {$ref: "#/components/schemas/StatisticsBucket"}}
       - {name: format, in: query, description: "Default: json", schema: {$ref: "#/components/schemas/StatisticsFormat"}}
@@ -268,6 +271,7 @@ paths:
         checked. If a selfie must be taken again, the answer usually says so at once, in
         `retake`; a busy node checks it after the session was submitted.
       parameters:
+      - {$ref: "#/components/parameters/IfMatch"}
       - {name: Digest, in: header, description: "`sha-256=` and the SHA-256 of the body in base64", schema: {type: string, maxLength: 256, pattern: "^[Ss][Hh][Aa]-256=[A-Za-z0-9+/]{43}=$"}}
       requestBody:
         required: true
@@ -292,6 +296,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -306,7 +311,7 @@ paths:
       description: |
         The session must still accept evidence. Its earlier link stops working, also in a
         browser that has opened it; the consent and the pictures are kept.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: false
         content:
@@ -321,6 +326,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -335,7 +341,7 @@ paths:
       description: |
         For staff who take over from a customer who has not consented on the capture page.
         Has no effect if the session has a consent.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -350,6 +356,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -368,6 +375,7 @@ paths:
         accepts three; the same bytes again do not count. The structure of the files is
         checked at once, their signatures when the session is submitted. A request with
         fingerprints or irises (DG3, DG4) is refused.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -381,6 +389,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -396,6 +405,7 @@ paths:
         States that the customer is with your staff, who see the selfie being taken, like `attended` in a new session.
         It counts only if your credential may vouch, and only for a selfie that this credential uploads.
         It is possible until the session is submitted, and cannot be withdrawn. Repeating it has no further effect.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -404,6 +414,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/submit:
@@ -414,6 +425,7 @@ paths:
       summary: Submit the evidence for verification
       description: Has no further effect if the session was submitted already; the answer shows it as it is.
       parameters:
+      - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/SessionID"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/Until"}
@@ -427,6 +439,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -441,6 +454,7 @@ paths:
         effect if it has expired or was cancelled already. A session that is submitted, decided
         or has a case cannot be cancelled. Its pictures are examined first: if they give a
         finding, the session is decided as it is, and the answer is `session-closed`.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Ended, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -449,6 +463,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/events:
@@ -623,6 +638,7 @@ paths:
         Unfinished sessions are cancelled, and re-authentication is refused until a new verification. Nothing is deleted. Screening,
         holds, the blocklist and the duplicate search go on.
       parameters:
+      - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectChange"}}}}
@@ -632,6 +648,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/detachment:
@@ -645,6 +662,7 @@ paths:
         re-authentications that its face has passed, and its state is `erased`. The customer's key stays, so there is no erasure
         certificate. Alerts move to a record of their own. A legal hold on the customer prevents the approval.
       parameters:
+      - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
         required: true
@@ -660,6 +678,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -676,6 +695,7 @@ paths:
         kept, backed up, exported and erased like the session's pictures. A session takes 100 files, with 4 GiB of recordings. If a request is repeated with its
         `Idempotency-Key` after the file was removed, the answer is 404.
       parameters:
+      - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
       - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding, and the file is no recording", schema: {type: boolean}}
@@ -691,6 +711,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -709,6 +730,7 @@ paths:
         begin before the end of the person's last session.
 
         Saying `active` for an applicant who was never accepted opens a case, and does not make them a customer.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -723,6 +745,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -772,6 +795,9 @@ components:
             field: selfie
             next: "upload the missing evidence and submit again"
             request_id: "req_06c2t0e6o1qk5f3b2a1s9d8f7g"
+    Changed:
+      description: The object has changed since the `ETag` in `If-Match` was read
+      content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
     BadRequest:
       description: "The request cannot be read, or a value is not allowed"
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
@@ -806,6 +832,7 @@ components:
   parameters:
     Version: {name: Gatehouse-Version, in: header, required: true, description: The version of this description, schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
+    IfMatch: {name: If-Match, in: header, description: "The object's `ETag`. If the object has changed since, nothing is done", schema: {type: string, maxLength: 128}}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     PurposeHeader: {name: Purpose, in: header, required: true, description: Why the personal data is needed; recorded in the audit log, schema: {$ref: "#/components/schemas/Purpose"}}
     SubjectID: {name: subject, in: path, required: true, schema: {type: string, maxLength: 64}}

@@ -41,6 +41,9 @@ info:
     The same key with a different request is refused (422). Keys belong to the
     credential.
 
+    **Changing what you have read.** Send the `ETag` of an object as `If-Match`, and the request is
+    refused with 412 if the object has changed since. Users, clients and webhooks have it as `etag` in their lists.
+
     **Limits.** Pictures: JPEG, PNG, WebP, TIFF, BMP, HEIC, AVIF, JPEG 2000 or PDF, at
     most 100 MiB and 200 megapixels (16,384 × 12,288); liveness frames: 20 MiB. Pictures
     that must be decoded as a whole have lower limits (413): about 130 megapixels for
@@ -1020,7 +1023,7 @@ paths:
       summary: Show how up to date the backup is, as this node sees it
       description: A tenant that does not run the cluster gets only `enabled`.
       responses:
-        "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
+        "200": {description: The backup, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1038,6 +1041,7 @@ paths:
       description: |
         Every node must prove that it can write to both. The node opens a test piece with the
         recovery secret, which it then forgets, and waits some seconds for the first backup.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -1050,6 +1054,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -1065,6 +1070,7 @@ paths:
       summary: Stop writing the backups
       description: What was written stays, and can be restored.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {name: second, in: query, description: Disable only the second backup, schema: {type: boolean}}
       responses:
         "200": {description: Disabled, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
@@ -1072,6 +1078,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/run:
@@ -1086,12 +1093,14 @@ paths:
       tags: [administration]
       summary: Write the log, all missing pictures and a new copy of the state now
       description: If that takes more than some seconds, the response has `running`. Poll `GET /v1/backup` at the same node until that is gone.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/continue:
@@ -1110,6 +1119,7 @@ paths:
         logs. All other lost changes stay lost. The credential must also be valid in the backup. An interrupted request
         can be repeated.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {name: accept_loss, in: query, description: "Skip what cannot be read of the backup, which needs a new emergency credential", schema: {type: boolean}}
       responses:
         "200": {description: The cluster serves again, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
@@ -1117,6 +1127,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/standbys/{standby}:
@@ -1132,6 +1143,7 @@ paths:
       tags: [administration]
       summary: Stop waiting for a standby that was given up
       description: The standby must not have reported for a minute. Erasure certificates then name it as a removed disk. If it reports again, it is added again.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1139,6 +1151,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/proposals/{proposal}:
@@ -1155,6 +1168,7 @@ paths:
       description: |
         Enabling a backup at a new target or changing the secret is first
         refused (409), and recorded as a proposal. After this approval, the proposer repeats the request.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Approved, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1162,6 +1176,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
     delete:
@@ -1172,6 +1187,7 @@ paths:
       x-client: RejectBackupChange
       tags: [administration]
       summary: Drop a proposed target or recovery secret
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Dropped, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1179,6 +1195,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/secret:
@@ -1193,6 +1210,7 @@ paths:
       tags: [administration]
       summary: Give the backups a new recovery secret
       description: The old secret is not needed. The key copies that it opens are deleted, if the cluster may delete.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -1205,6 +1223,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -1220,7 +1239,7 @@ paths:
       summary: Show what the storage tier holds, and whether it works
       description: A tenant that does not run the cluster gets only `enabled`.
       responses:
-        "200": {description: The storage tier, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
+        "200": {description: The storage tier, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1237,6 +1256,7 @@ paths:
       description: |
         A picture leaves the nodes once the tier and every enabled backup have returned an intact copy.
         With another empty target, the pictures move there and are deleted from the former one.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -1249,6 +1269,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -1263,6 +1284,7 @@ paths:
       summary: Bring the pictures back to the nodes, or give up a former target
       description: The pictures come back in the background. A target is listed until it is empty.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {name: forget, in: query, description: "Do not disable the tier, but stop deleting from the former target with this address", schema: {type: string}}
       responses:
         "200": {description: The storage tier, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
@@ -1270,6 +1292,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/archives:
@@ -1862,7 +1885,7 @@ paths:
       tags: [administration]
       summary: The issuer whose OAuth2 access tokens the tenant accepts
       responses:
-        "200": {description: The issuer if there is one, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
+        "200": {description: The issuer if there is one, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1880,6 +1903,7 @@ paths:
       description: |
         Unless `keys` is given, the node first fetches the issuer's signing keys, and stores nothing if that
         fails. No two tenants can have the same issuer and audience.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -1896,6 +1920,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -1908,12 +1933,14 @@ paths:
       x-client: RemoveTokenIssuer
       tags: [administration]
       summary: Stop accepting access tokens
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The issuer if there is one, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}/keys:
@@ -1933,7 +1960,7 @@ paths:
         The client keeps its id and roles. Its old keys work until the overlap is over; a
         repeated rotation never extends an overlap. Only a platform_admin can rotate the key
         of a platform_admin. A client that rotates its own key needs an overlap.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -1947,6 +1974,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -1961,6 +1989,7 @@ paths:
       tags: [administration]
       summary: Stop a client's old API keys immediately
       description: A client that ends its own overlap must call with its new key.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Only the newest key works, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1968,6 +1997,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}:
@@ -1980,7 +2010,7 @@ paths:
       x-client: RevokeClient
       tags: [administration]
       summary: Revoke a client's credential immediately
-      parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}]
+      parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Revoked, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1988,6 +2018,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}/limits:
@@ -2002,6 +2033,7 @@ paths:
       tags: [administration]
       summary: Set a client's branch, or its right to vouch
       description: What the request leaves out stays as it is. One administrator can take away the right to vouch, and it takes two to grant it.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2015,6 +2047,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2031,7 +2064,7 @@ paths:
       tags: [administration]
       summary: Set the branch under which a client's sessions are counted
       description: Existing sessions keep their branch.
-      parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}]
+      parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2045,6 +2078,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2065,7 +2099,7 @@ paths:
       parameters:
         - {name: from, in: query, description: "First day, as YYYY-MM-DD. Default: 29 days before the last", schema: {type: string}}
         - {name: to, in: query, description: "Last day, as YYYY-MM-DD. Default: today", schema: {type: string}}
-        - {name: zone, in: query, description: "IANA time zone in which days begin. Default: UTC", schema: {type: string}}
+        - {name: zone, in: query, description: "IANA time zone in which days begin. Default: the tenant's", schema: {type: string}}
         - {name: branch, in: query, description: "One of `branch_names`. Default: all", schema: {type: string}}
         - {name: bucket, in: query, description: "Default: by the length of the range", schema: {$ref: "#/components/schemas/StatisticsBucket"}}
         - {name: format, in: query, description: "Default: json", schema: {$ref: "#/components/schemas/StatisticsFormat"}}
@@ -2143,6 +2177,7 @@ paths:
       tags: [administration]
       summary: Set a user's branch
       description: The user is signed out everywhere. Existing sessions keep their branch.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2156,6 +2191,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -2172,6 +2208,7 @@ paths:
       tags: [administration]
       summary: Change a user's roles
       description: The user is signed out everywhere.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2185,6 +2222,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -2200,6 +2238,7 @@ paths:
       description: |
         The user is signed out everywhere and cannot sign in again. The audit log still
         names the user. To let the person in again, reset the user.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Disabled, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2207,6 +2246,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/users/{user}/deletion:
@@ -2224,6 +2264,7 @@ paths:
         One administrator proposes, and a second approves. The user must be disabled, and no stored decision may name them. The ID
         stays, so the audit log still verifies.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
         required: true
@@ -2238,6 +2279,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -2256,7 +2298,7 @@ paths:
       description: |
         The password, authenticator and passkeys stop working, and the user is signed out
         everywhere. The answer contains a link like that of an invitation.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Reset; the link is shown only once, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2264,6 +2306,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -2277,6 +2320,7 @@ paths:
       x-client: SignOutUser
       tags: [administration]
       summary: Sign a user out everywhere
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Signed out, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2284,6 +2328,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/provider/check:
@@ -2328,7 +2373,7 @@ paths:
       tags: [administration]
       summary: The identity provider that signs in the tenant's staff
       responses:
-        "200": {description: The provider, content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}}
+        "200": {description: The provider, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2350,6 +2395,7 @@ paths:
         which the console is opened. People get an account when they first sign in, and
         the roles of their groups each time. Everyone whom an earlier provider has signed
         in is signed out.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2362,6 +2408,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -2375,6 +2422,7 @@ paths:
       tags: [administration]
       summary: Stop signing people in by the identity provider
       description: Everyone whom it has signed in is signed out.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2382,6 +2430,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks:
@@ -2445,6 +2494,7 @@ paths:
       tags: [webhooks]
       summary: Change a webhook's address and events
       description: Replaces both. Events that are waiting go to the new address.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2458,6 +2508,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -2471,6 +2522,7 @@ paths:
       x-client: RemoveWebhook
       tags: [webhooks]
       summary: Delete a webhook with everything that is waiting for it
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Deleted, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2478,6 +2530,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/secrets:
@@ -2493,7 +2546,7 @@ paths:
       description: |
         Each request now has two signatures. Give the new secret to the receiver, then
         drop the earlier one.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "201": {description: Created; the secret is shown only once, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2501,6 +2554,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -2513,6 +2567,7 @@ paths:
       tags: [webhooks]
       summary: Stop using the earlier of two secrets
       description: If there is only one secret, nothing changes.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Only the new secret signs, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2520,6 +2575,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/test:
@@ -2576,7 +2632,7 @@ paths:
       x-handler: [own-key]
       tags: [webhooks]
       summary: Send abandoned events again
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2590,6 +2646,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2773,7 +2830,7 @@ paths:
       parameters:
         - {name: version, in: query, description: "An earlier version; 0 or less is the built-in one. Default: the one that counts", schema: {type: integer, format: int64}}
       responses:
-        "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
+        "200": {description: The document, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2796,7 +2853,7 @@ paths:
         The new version counts on all nodes once a second person has approved it; until then, the answer
         is 409 `awaits-approval`. In a trial it counts at once. If it has mistakes, it is
         refused with all of them, and nothing changes.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2810,6 +2867,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2861,7 +2919,7 @@ paths:
       summary: Return to an earlier version
       description: |
         Without `version`, to the one that counted before. Repeat it to go back further.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2875,6 +2933,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2894,7 +2953,7 @@ paths:
         credential that is older than the change. Neither of the two may have created or
         reset the other's credential within the last day. Anyone who may change the document
         can reject the change.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2908,6 +2967,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2924,7 +2984,7 @@ paths:
       parameters:
         - {name: version, in: query, description: "An earlier version; 0 or less is the built-in one. Default: the one that counts", schema: {type: integer, format: int64}}
       responses:
-        "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
+        "200": {description: The document, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2947,7 +3007,7 @@ paths:
         The new version counts on all nodes once a second person has approved it; until then, the answer
         is 409 `awaits-approval`. In a trial it counts at once. If it has mistakes, it is
         refused with all of them, and nothing changes.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -2961,6 +3021,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3012,7 +3073,7 @@ paths:
       summary: Return to an earlier version
       description: |
         Without `version`, to the one that counted before. Repeat it to go back further.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -3026,6 +3087,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3045,7 +3107,7 @@ paths:
         credential that is older than the change. Neither of the two may have created or
         reset the other's credential within the last day. Anyone who may change the document
         can reject the change.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -3059,6 +3121,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3191,6 +3254,7 @@ paths:
         checked. If a selfie must be taken again, the answer usually says so at once, in
         `retake`; a busy node checks it after the session was submitted.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {name: Digest, in: header, description: "`sha-256=` and the SHA-256 of the body in base64", schema: {type: string, maxLength: 256, pattern: "^[Ss][Hh][Aa]-256=[A-Za-z0-9+/]{43}=$"}}
       requestBody:
         required: true
@@ -3215,6 +3279,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3267,7 +3332,7 @@ paths:
       description: |
         The session must still accept evidence. Its earlier link stops working, also in a
         browser that has opened it; the consent and the pictures are kept.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: false
         content:
@@ -3282,6 +3347,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3301,7 +3367,7 @@ paths:
       description: |
         For staff who take over from a customer who has not consented on the capture page.
         Has no effect if the session has a consent.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -3316,6 +3382,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3338,6 +3405,7 @@ paths:
         accepts three; the same bytes again do not count. The structure of the files is
         checked at once, their signatures when the session is submitted. A request with
         fingerprints or irises (DG3, DG4) is refused.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -3351,6 +3419,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -3416,6 +3485,7 @@ paths:
         States that the customer is with your staff, who see the selfie being taken, like `attended` in a new session.
         It counts only if your credential may vouch, and only for a selfie that this credential uploads.
         It is possible until the session is submitted, and cannot be withdrawn. Repeating it has no further effect.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -3424,6 +3494,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/submit:
@@ -3438,6 +3509,7 @@ paths:
       summary: Submit the evidence for verification
       description: Has no further effect if the session was submitted already; the answer shows it as it is.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/SessionID"}
         - {$ref: "#/components/parameters/Wait"}
         - {$ref: "#/components/parameters/Until"}
@@ -3451,6 +3523,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -3469,6 +3542,7 @@ paths:
         effect if it has expired or was cancelled already. A session that is submitted, decided
         or has a case cannot be cancelled. Its pictures are examined first: if they give a
         finding, the session is decided as it is, and the answer is `session-closed`.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Ended, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -3477,6 +3551,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/events:
@@ -3782,7 +3857,7 @@ paths:
       summary: The data stored about a person
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
-        "200": {description: The data, content: {application/json: {schema: {$ref: "#/components/schemas/Subject"}}}}
+        "200": {description: The data, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Subject"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -3809,6 +3884,7 @@ paths:
         The person's findings are erased too. If one is confirmed and the face must stay known, first add
         its `face_session` (`GET /v1/subjects/{subject}`) to the blocklist.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {name: reason, in: query, required: true, schema: {$ref: "#/components/schemas/ErasureReason"}}
       responses:
         "200": {description: Erased, content: {application/json: {schema: {$ref: "#/components/schemas/Erasure"}}}}
@@ -3818,6 +3894,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/customers:
@@ -3899,7 +3976,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/PurposeHeader"}
       responses:
-        "200": {description: The record, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
+        "200": {description: The record, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -3921,6 +3998,7 @@ paths:
       description: |
         The override lapses if the rules later rate the customer higher than both it and their rating of today.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/PurposeHeader"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -3937,6 +4015,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -3954,6 +4033,7 @@ paths:
       description: |
         The next review is counted from today.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/PurposeHeader"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -3970,6 +4050,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -3988,6 +4069,7 @@ paths:
         Unfinished sessions are cancelled, and re-authentication is refused until a new verification. Nothing is deleted. Screening,
         holds, the blocklist and the duplicate search go on.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectChange"}}}}
@@ -3997,6 +4079,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/unlink:
@@ -4013,6 +4096,7 @@ paths:
       description: |
         Name the later subject. Both people keep a hold on the person, and an active relationship.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "200": {description: It is a person of its own, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectChange"}}}}
@@ -4022,6 +4106,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/detachment:
@@ -4040,6 +4125,7 @@ paths:
         re-authentications that its face has passed, and its state is `erased`. The customer's key stays, so there is no erasure
         certificate. Alerts move to a record of their own. A legal hold on the customer prevents the approval.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
         required: true
@@ -4055,6 +4141,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -4075,7 +4162,7 @@ paths:
         No applicant is approved. It takes the role that may judge the finding, and somebody other than who sent the session. For a
         confirmed finding, one member of compliance proposes, and the same call by another completes it. For a detached session, name
         the record that keeps its finding. Screening alerts are judged, and cannot be dismissed.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4090,6 +4177,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4111,6 +4199,7 @@ paths:
         kept, backed up, exported and erased like the session's pictures. A session takes 100 files, with 4 GiB of recordings. If a request is repeated with its
         `Idempotency-Key` after the file was removed, the answer is 404.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
         - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding, and the file is no recording", schema: {type: boolean}}
@@ -4126,6 +4215,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4168,6 +4258,7 @@ paths:
       summary: Remove an attachment
       description: |
         A legal hold prevents it.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/Attachment"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4176,6 +4267,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/unlock:
@@ -4188,6 +4280,7 @@ paths:
       x-client: UnlockSubject
       tags: [sessions]
       summary: Give a customer all attempts at re-authentication back
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Unlocked, content: {application/json: {schema: {$ref: "#/components/schemas/Unlocked"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4196,6 +4289,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/relationship:
@@ -4216,6 +4310,7 @@ paths:
         begin before the end of the person's last session.
 
         Saying `active` for an applicant who was never accepted opens a case, and does not make them a customer.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4230,6 +4325,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -4318,7 +4414,7 @@ paths:
       tags: [policy]
       summary: The trust store, with what its pending change would add and remove
       responses:
-        "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
+        "200": {description: The trust store, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4340,6 +4436,7 @@ paths:
 
         The change waits for a second person. If you already have a pending change, this one is
         added to it. Files that bring nothing new propose nothing, so an import can be repeated.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4351,6 +4448,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4370,6 +4468,7 @@ paths:
         Send Token Status Lists in JWT form, of at most 2 MiB each. They count at once. An issuer in the
         trust store must have signed each, and none may be stale or older than the one that it replaces.
         If one is refused, none is stored. A push can be repeated.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4381,6 +4480,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4397,7 +4497,7 @@ paths:
       tags: [policy]
       summary: Approve or reject the pending change of the trust store
       description: The same people count as a second person as for `POST /v1/settings/approval`. The proposer can reject the change.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4411,6 +4511,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4427,7 +4528,7 @@ paths:
       summary: The prices from which costs are estimated
       description: There are no default prices. Without `tariff`, reports have no cost.
       responses:
-        "200": {description: The tariff, content: {application/json: {schema: {$ref: "#/components/schemas/TariffStatus"}}}}
+        "200": {description: The tariff, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/TariffStatus"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4442,6 +4543,7 @@ paths:
       tags: [policy]
       summary: Set the prices from which costs are estimated
       description: The tariff applies at once, also to reports about the past. It is no part of the settings, and affects no decision.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4454,6 +4556,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -4469,7 +4572,7 @@ paths:
       summary: How long data is kept
       description: Without `periods`, nothing is deleted by itself.
       responses:
-        "200": {description: The periods, content: {application/json: {schema: {$ref: "#/components/schemas/Retention"}}}}
+        "200": {description: The periods, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Retention"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4488,6 +4591,7 @@ paths:
         If nothing is deleted sooner than before, the periods take effect at once. Otherwise,
         and the first time, they are a proposal: another person must approve it, and it takes
         effect a day later. Until then, everybody with the right to approve can withdraw it.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4500,6 +4604,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -4515,7 +4620,7 @@ paths:
       tags: [retention]
       summary: Approve the periods that another person has proposed
       description: Repeat the periods, so that you approve no others. Neither of the two people may have created or reset the other's credential within the last day.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4528,6 +4633,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4543,13 +4649,14 @@ paths:
       x-client: WithdrawRetention
       tags: [retention]
       summary: Withdraw proposed periods, also if they were approved
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The periods, content: {application/json: {schema: {$ref: "#/components/schemas/Retention"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -4568,7 +4675,7 @@ paths:
         Without `version`, to the one before the active version. Repeat it to go back further.
         The periods become a new version, at once or as a proposal, as with `PUT /v1/retention`.
         Deleted data does not come back.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4582,6 +4689,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4645,7 +4753,7 @@ paths:
       summary: A legal hold, with its reason
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
-        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "200": {description: The hold, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4666,6 +4774,7 @@ paths:
         Until the hold ends, nothing of the person or session is deleted at the end of its
         retention period, and `DELETE /v1/subjects/{subject}` is refused (`on-hold`). A hold on
         one session also keeps its person from being erased. Replaces an earlier hold.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4680,6 +4789,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
@@ -4694,6 +4804,7 @@ paths:
       tags: [retention]
       summary: Lift a legal hold
       description: What should have been deleted in the meantime is deleted within minutes.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Lifted, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4702,6 +4813,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/certificate:
@@ -4889,7 +5001,7 @@ paths:
       summary: A case, with its notes
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
-        "200": {description: The case, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
+        "200": {description: The case, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4910,7 +5022,7 @@ paths:
       summary: Claim a case for five minutes
       description: |
         Claim it again to keep it for longer.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The case is yours for five minutes, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4919,6 +5031,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -4933,7 +5046,7 @@ paths:
       x-handler: [own-key]
       tags: [cases]
       summary: Release a case for others
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Released, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4942,6 +5055,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -4960,7 +5074,7 @@ paths:
         The session becomes `approved` or `rejected`. If two people must agree, the first
         vote stays hidden and decides nothing; then another person must claim the case. If the
         two disagree, compliance decides.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -4975,6 +5089,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -4993,7 +5108,7 @@ paths:
       description: |
         It needs no claim. The other votes stand, and the case stays in its queue. You can then claim it and vote again. A hidden
         vote stays hidden until two people have voted.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The vote no longer counts, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -5002,6 +5117,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -5015,7 +5131,7 @@ paths:
       x-client: EscalateCase
       tags: [cases]
       summary: Pass a case that you have claimed to compliance
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5030,6 +5146,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5047,7 +5164,7 @@ paths:
       summary: Reopen a decided case
       description: |
         The session is in `review` again. Cases that compliance has decided require that role.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5062,6 +5179,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5080,7 +5198,7 @@ paths:
       description: |
         The session is in `review` again, and its case has the reason `approval.correction`. Claim it, enter the identity and approve.
         It takes the same role as reopening, but raises no doubt, and the customer re-authenticates meanwhile.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5095,6 +5213,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5115,7 +5234,7 @@ paths:
         pictures. The earlier pictures and decisions are kept. The case returns to the queue
         with the result of the new pictures, or after 24 hours without them; a person decides
         it in any case.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5130,6 +5249,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5150,7 +5270,7 @@ paths:
         in the queue, and anybody may still claim it by its id. The assignment ends with a vote, when
         the assignee releases the case, and when the case changes its queue or priority. Somebody who
         has voted on the case cannot be assigned. If you have claimed the case, your claim ends.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5165,6 +5285,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5183,7 +5304,7 @@ paths:
       description: |
         Needs no claim. Everybody who opens the case sees the note at once, also a second reviewer.
         A case takes at most 100 notes.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5198,6 +5319,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5222,7 +5344,7 @@ paths:
         A hit adds the reason `screening.hit` and moves the case to compliance, which ends your
         claim. An identity replaces nothing: names that were read or typed before are still
         screened, and their hits stay. A case takes at most 10 identities.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5237,6 +5359,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5260,7 +5383,7 @@ paths:
 
         Judging a true match a false positive only proposes the reversal (`reversal_proposed_by`)
         and ends your claim. A second person claims the case and sends the same judgement.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5275,6 +5398,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5480,6 +5604,7 @@ paths:
       tags: [screening]
       summary: End the monitoring of a customer from a file
       description: The retention periods begin. An open case stays open.
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Ended, content: {application/json: {schema: {$ref: "#/components/schemas/EndedMonitoring"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -5488,6 +5613,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/lists:
@@ -5594,7 +5720,7 @@ paths:
       tags: [screening]
       summary: A screening list, with what its waiting version would change
       responses:
-        "200": {description: The list, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
+        "200": {description: The list, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -5609,6 +5735,7 @@ paths:
       x-client: RemoveList
       tags: [screening]
       summary: Remove a list of which no version is in force
+      parameters: [{$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -5616,6 +5743,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/lists/{list}/activate:
@@ -5633,7 +5761,7 @@ paths:
         Every name is compared with it from now on. If the list would lose more than a tenth of
         its entries, counting expired and renamed entries and earlier cuts that only one person
         approved, or go back to older content, another person than its importer must do this.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5647,6 +5775,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5665,7 +5794,7 @@ paths:
       description: |
         Deletes the version that waits for activation. The version in force stays. A list
         that has no other version is removed.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5679,6 +5808,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5700,7 +5830,7 @@ paths:
         than a tenth of the list, or any entry of a published list for older content,
         needs four eyes: the first request records a proposal (`undo`) and
         is answered with 409 `second-person`; the same request from another person carries it out.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5714,6 +5844,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5749,7 +5880,7 @@ paths:
       tags: [screening]
       summary: Add an entry to a list of your own
       description: The change is added to the waiting version, or makes one, and takes effect when that is activated. Only `name` is required.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5763,6 +5894,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5795,7 +5927,7 @@ paths:
       tags: [screening]
       summary: Change an entry of a list of your own
       description: Absent cells and the id stay as they are, and an empty text clears a cell. The change takes effect when the waiting version is activated.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5809,6 +5941,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -5824,7 +5957,7 @@ paths:
       tags: [screening]
       summary: Remove an entry from a list of your own
       description: The change takes effect when the waiting version is activated.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       responses:
         "200": {description: The list with its waiting version, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -5832,6 +5965,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -5848,7 +5982,7 @@ paths:
         After an upgrade to a release with a new name matcher is finalised, all customers are
         compared once with all active lists. The preview counts the new alerts before any is raised.
       responses:
-        "200": {description: The full rescreening, content: {application/json: {schema: {$ref: "#/components/schemas/FullRescreening"}}}}
+        "200": {description: The full rescreening, headers: {ETag: {schema: {type: string}}}, content: {application/json: {schema: {$ref: "#/components/schemas/FullRescreening"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -5865,7 +5999,7 @@ paths:
       description: |
         Fields that are left out stay as they are. A pause also holds back the automatic start.
         The answer is 409 if no full rescreening is due.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
         content:
@@ -5878,6 +6012,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -6311,6 +6446,9 @@ components:
             field: selfie
             next: "upload the missing evidence and submit again"
             request_id: "req_06c2t0e6o1qk5f3b2a1s9d8f7g"
+    Changed:
+      description: The object has changed since the `ETag` in `If-Match` was read
+      content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
     BadRequest:
       description: "The request cannot be read, or a value is not allowed"
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
@@ -6347,6 +6485,7 @@ components:
     ClientID: {name: client, in: path, required: true, schema: {type: string, maxLength: 64}}
     Version: {name: Gatehouse-Version, in: header, required: true, description: The version of this description, schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
+    IfMatch: {name: If-Match, in: header, description: "The object's `ETag`. If the object has changed since, nothing is done", schema: {type: string, maxLength: 128}}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     CustomerStatusFilter: {name: status, in: query, description: "One of the values of `status`", schema: {type: string, maxLength: 16}}
     CustomerRiskFilter: {name: risk, in: query, description: "low, medium or high", schema: {type: string, maxLength: 16}}
@@ -7089,6 +7228,7 @@ components:
       required: [id, name, roles, credential, created_at]
       properties:
         id: {type: string}
+        etag: {type: string, description: "For `If-Match`. Only in the list"}
         name: {type: string}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
@@ -7292,6 +7432,7 @@ components:
       required: [id, roles, state, signed_in, created_at, created_by]
       properties:
         id: {type: string}
+        etag: {type: string, description: "For `If-Match`. Only in the list"}
         name: {type: string, description: "The person's name"}
         login: {type: string, description: Name to sign in with}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
@@ -7814,6 +7955,7 @@ components:
       required: [id, url, created_at, created_by, secrets, waiting, undelivered, dropped]
       properties:
         id: {type: string}
+        etag: {type: string, description: "For `If-Match`. Only in the list"}
         url: {type: string}
         events: {type: array, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Absent: the default"}
         kinds: {type: array, items: {$ref: "#/components/schemas/SessionKind"}, description: "Absent: `identity` and `reauthentication`"}
@@ -8661,6 +8803,7 @@ components:
       properties:
         reason: {type: string, minLength: 1, maxLength: 1000, description: Stored encrypted}
         until: {type: string, format: date-time, description: "Default: until it is lifted"}
+        last_day: {type: string, description: "In place of `until`: the hold lasts to the end of this day (YYYY-MM-DD) in the tenant's time zone"}
     Hold:
       type: object
       required: [held, subject, created_by, created_at]

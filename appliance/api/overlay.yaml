@@ -5,5 +5,7 @@ actions:
     remove: true
   - target: $.paths.*.parameters[?(@["$ref"] == "#/components/parameters/Language")]
     remove: true
+  - target: $.paths.*.*.parameters[?(@["$ref"] == "#/components/parameters/IfMatch")]
+    remove: true
   - target: $.components.schemas.Consent # released programs set it as a value, not a pointer
     update: {x-go-type-skip-optional-pointer: true, x-omitzero: true}

@@ -128,6 +128,8 @@ func New(c Config) (Services, *verification.Pipeline) {
 	files := batch.New(people)
 	reviews := review.New(people)
 	reviews.IsRevoked = links.IsWalletRevoked
+	figures := statistics.New(c.Store)
+	figures.Zone = c.Policies.Zone
 	return Services{
 		Sessions:        sessions,
 		Capture:         links,
@@ -141,7 +143,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 		Reviews:         reviews,
 		Standing:        people,
 		Retention:       customers.NewRetention(c.Store),
-		Statistics:      statistics.New(c.Store),
+		Statistics:      figures,
 		Costs:           statistics.NewCosts(c.Store),
 		Trust:           anchors,
 		Recompute:       recomputer,

@@ -241,6 +241,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		asked = refuseDocument(s, e, reason)
 	}
 	if asked.OnArrival {
+		a.logRetake(e, asked)
 		a.countRetakes(s, map[string]string{asked.Slot: asked.Refused})
 	}
 	s.State = Collecting

@@ -138,6 +138,16 @@ func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]stri
 	}
 }
 
+// logRetake records in the event of evidence that a picture is asked for again on its arrival, so that the log explains the figures.
+func (a *applier) logRetake(arrived, asked *command.Evidence) {
+	for _, e := range a.Events {
+		if e.ObjectId == arrived.Id && !asked.RetakeCounted && !rule.IsLegacy(a, sinceSingleRetakes) {
+			rule.AddFact(e, "retake", asked.Refused)
+			rule.AddFact(e, "retake_slot", asked.Slot)
+		}
+	}
+}
+
 // countResult counts a decision of the rules. Only a session's first one that does not wait for a list is a verification.
 func (a *applier) countResult(s *command.Session, p *command.Complete, isVerification bool) {
 	if rule.IsLegacy(a, tally.SinceStatistics) {

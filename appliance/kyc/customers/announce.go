@@ -72,7 +72,11 @@ func awaitsAnnouncements(v *state.View, tenant string) (yes bool) {
 }
 
 func (s *Service) announce(ctx context.Context, tenant string) (n int, err error) {
-	until := directory.DayOf(s.store.Now()) + NoticeDays
+	today, err := s.Today(tenant)
+	if err != nil {
+		return 0, err
+	}
+	until := today + NoticeDays
 	var subjects []string
 	for _, due := range []string{directory.ReviewDue, directory.DocumentDue} {
 		found, err := s.Directory.List(ctx, tenant, directory.Filter{Due: due, Until: until, Untold: true, Limit: announceBatch})

@@ -147,10 +147,18 @@ func (v *visit) mayShowAnother(own records.Identity, approved bool) bool {
 		return own.Name != "" && len(v.Evidence) > 0
 	case otherName || otherBirth, len(votes) > 0 && votes[len(votes)-1].Reason == "other_person" && !votes[len(votes)-1].Secret:
 		return true
+	case v.shown != state.Rejected && (approved || state.IsReauthentication(v.Session)): // people have yet to say who it was
+		return true
+	case state.IsReauthentication(v.Session) && !slices.ContainsFunc(v.decision.Signals, showsSameFace):
+		return true
 	case approved && v.shown == state.Rejected && v.decision.Outcome == state.Approved: // revoked
 		return true
 	}
 	return slices.ContainsFunc(v.decision.Signals, func(s engine.Signal) bool {
 		return s.Status == engine.Failed && (s.Name == ruleset.Match || s.Name == ruleset.SameFace)
 	}) || approved && v.Name == "" && !state.IsReauthentication(v.Session)
+}
+
+func showsSameFace(s engine.Signal) bool {
+	return s.Status == engine.Passed && (s.Name == ruleset.Match || s.Name == ruleset.SameFace)
 }

@@ -46,7 +46,7 @@ type Page struct {
 const maxWithinDays = 3660
 
 // filter checks a query, and converts it.
-func (q Query) filter(now time.Time) (f directory.Filter, err error) {
+func (q Query) filter(today directory.Day) (f directory.Filter, err error) {
 	typed := strings.TrimSpace(q.Country)
 	q.Country = string(country.Parse(typed))
 	for _, one := range []struct {
@@ -64,7 +64,7 @@ func (q Query) filter(now time.Time) (f directory.Filter, err error) {
 	case q.WithinDays < 0 || q.WithinDays > maxWithinDays:
 		return f, problem.New(problem.BadValue, "within_days must be 0 to %d", maxWithinDays).WithField("within_days")
 	}
-	f = directory.Filter{Traits: q.Traits, Due: q.Due, Until: directory.DayOf(now) + directory.Day(q.WithinDays), Limit: q.Limit}
+	f = directory.Filter{Traits: q.Traits, Due: q.Due, Until: today + directory.Day(q.WithinDays), Limit: q.Limit}
 	switch {
 	case q.Cursor == "":
 	case q.Due == "":
@@ -82,8 +82,9 @@ func (q Query) filter(now time.Time) (f directory.Filter, err error) {
 
 // find returns the subjects of a page, and the rules by which they are rated.
 func (s *Service) find(ctx context.Context, c access.Caller, q Query) (r directory.Result, periods []policy.RiskPeriod, err error) {
-	f, err := q.filter(s.store.Now())
-	if err = cmp.Or(requireStaff(c), err); err != nil {
+	today, unknown := s.Today(c.Tenant)
+	f, err := q.filter(today)
+	if err = cmp.Or(requireStaff(c), unknown, err); err != nil {
 		return r, nil, err
 	}
 	if r, err = s.Directory.List(ctx, c.Tenant, f); err != nil {

@@ -163,6 +163,12 @@ func (r *Record) dueAt(p policy.RiskPeriod, rating string) time.Time {
 	return due
 }
 
+// Today returns the day that it is in a tenant's time zone.
+func (s *Service) Today(tenant string) (directory.Day, error) {
+	zone, err := s.policies.Zone(tenant)
+	return directory.DayOf(zone.Date(s.store.Now())), err
+}
+
 // Rate overrides a customer's rating, or with an empty one leaves it to the rules again. nextReview may be zero.
 func (s *Service) Rate(ctx context.Context, c access.Caller, subject, rating, reason string, nextReview time.Time,
 	idem *proposal.Idempotency) (*Record, error) {
@@ -188,11 +194,15 @@ func (s *Service) noteOnRecord(ctx context.Context, c access.Caller, subject str
 		!strings.ContainsFunc(n.Text, unicode.IsLetter) {
 		return nil, problem.New(problem.BadValue, "the %s must be given in words, in at most %d characters", field, maxNoteText).WithField(field)
 	}
-	if !n.NextReview.IsZero() && directory.DayOf(n.NextReview) < directory.DayOf(s.store.Now()) {
-		return nil, problem.New(problem.BadValue, "the next review cannot be in the past").WithField("next_review")
-	}
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
+	}
+	today, err := s.Today(c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	if directory.DayOf(n.NextReview) < today {
+		return nil, problem.New(problem.BadValue, "the next review cannot be in the past").WithField("next_review")
 	}
 	periods, err := s.policies.RiskPeriods(c.Tenant)
 	if err = cmp.Or(requireStaff(c), err); err != nil {

@@ -106,6 +106,14 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	return row, s.galleries.Sync(c.Tenant)
 }
 
+// CheckFace returns the error that Block would give for a session without a face.
+func (s *Service) CheckFace(ctx context.Context, c access.Caller, session string) error {
+	first, second, _, err := s.resolveProbe(ctx, c, Sample{Session: session})
+	clear(first.Vector)
+	clear(second.Vector)
+	return err
+}
+
 // storePicture encrypts an entry's picture with the entry's own key. If the entry is then refused, the sweep collects the
 // blob, whose key was never stored.
 func (s *Service) storePicture(ctx context.Context, u *keys.Subject, row *command.Blocked, picture []byte) error {

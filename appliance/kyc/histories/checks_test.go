@@ -200,6 +200,7 @@ func (w *world) checkRecords(visits []*visit) {
 
 // checkEnd checks what is too costly for every step.
 func (w *world) checkEnd() {
+	w.checkFigures()
 	w.checkRecords(w.visits)
 	file := w.bank.Cluster.Backup().File
 	secrets := map[string]bool{confidential: true}

@@ -8,6 +8,7 @@
 //	secrecy            Operators and customers learn nothing of a finding.
 //	erasure            Erasure stays erasure, also after a restore.
 //	imports            An import adds to what is on file, makes only customers active, and can be repeated and undone.
+//	figures            At the end, the reports show what the audit log has recorded.
 //
 // The model is a diary of what was shown and decided, and each rule is a function of it that answers yes, no or maybe. So it bounds
 // decisions from both sides. From the product it learns only what a user sees: states, reasons, votes, links and statuses.

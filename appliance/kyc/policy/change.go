@@ -114,7 +114,12 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 			return nil, failed
 		}
 		var settings *Settings
-		if settings, read, err = ReadSettings(text, &Environment{lists, m.Webhooks.CheckAddress, packs}); err == nil {
+		settings, read, err = ReadSettings(text, &Environment{lists, m.Webhooks.CheckAddress, packs})
+		if err == nil && settings.TimeZone != "" && !now.HasSafeDefaults { // a node of 0.7.0 could not read the settings, and would verify nobody
+			read.AddMistake("time_zone", "time_zone can be set once the upgrade is finalised")
+			err = read.Err()
+		}
+		if err == nil {
 			out.Policy = now.draft(now.baseRules, settings).policyForAll(packs)
 		}
 	}

@@ -95,6 +95,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"screening/required":               "names of lists",
 		"screening/without":                "names of imported lists",
 
+		"time_zone":            "an IANA name",
 		"statistics/keep_days": between(state.MinStatisticsDays, state.MaxStatisticsDays) + orZero,
 
 		"branding/name":   fmt.Sprintf("1 to %d characters", maxName),

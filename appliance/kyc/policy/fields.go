@@ -174,6 +174,13 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "discard/selfie", Label: "Discard the selfie", Inputs: toggle,
 			Help: "The same for the selfie and the frames. Nobody can look at the face again, and another face model needs a new selfie."},
 
+		{
+			Path:      "time_zone",
+			Label:     "Time zone",
+			Inputs:    text,
+			Otherwise: "UTC",
+			Help:      "Such as Europe/Berlin. A day in a hold, a filter or a report is the whole day in this zone.",
+		},
 		{Path: "statistics/keep_days", Label: "Keep statistics", Inputs: []Input{{Kind: Integer, Unit: "days"}}, Otherwise: "for good",
 			Help: "Older figures are deleted from the reports, from a day after the settings have changed. That cannot be undone."},
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/packs"
@@ -64,6 +65,7 @@ type documents struct {
 	Layouts  []*layout.Layout // those of Settings, parsed
 	// WalletAttributes holds what wallets are asked for. It is empty if none is accepted.
 	WalletAttributes []string
+	zone             calendar.Zone
 	baseRules        *ruleset.Rules // the rules before the settings are applied
 	rules            *ruleset.Rules
 	settingsHash     string // of the settings' file; empty for the built-in ones and for a draft
@@ -74,7 +76,15 @@ type documents struct {
 }
 
 func newDocuments(rules *ruleset.Rules, s *Settings) *documents {
-	return &documents{Settings: s, Layouts: s.parsedLayouts(), WalletAttributes: s.Wallet.Attributes, baseRules: rules, rules: rules.WithUrgency(s.urgency())}
+	zone, _ := calendar.LoadZone(s.TimeZone) // the settings were checked
+	return &documents{
+		Settings:         s,
+		Layouts:          s.parsedLayouts(),
+		WalletAttributes: s.Wallet.Attributes,
+		zone:             zone,
+		baseRules:        rules,
+		rules:            rules.WithUrgency(s.urgency()),
+	}
 }
 
 // draft returns other rules and settings for the same cluster.
@@ -267,6 +277,15 @@ func (m *Manager) FPIR(tenant string) (float64, error) {
 	return pack.DefaultFPIR, nil
 }
 
+// Zone returns the time zone in which a tenant's days begin.
+func (m *Manager) Zone(tenant string) (calendar.Zone, error) {
+	p, err := m.loadDocuments(tenant)
+	if err != nil {
+		return calendar.Zone{}, err
+	}
+	return p.zone, nil
+}
+
 // MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any. The setting is retired.
 func (m *Manager) MinimumAPIVersion(tenant string) (int, error) {
 	p, err := m.loadDocuments(tenant)
@@ -398,6 +417,7 @@ format: 1
 #   stop_for_pep_alerts: true   # until compliance has judged them
 # returning_customers: {require_face_on_file: true} # else a reviewer compares the faces
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
+# time_zone: Europe/Berlin      # in which days begin; else UTC
 # statistics: {keep_days: 730}  # older figures are deleted from the reports
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority

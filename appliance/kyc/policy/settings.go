@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/connector"
@@ -80,6 +81,8 @@ type Settings struct {
 		Frames bool `json:"frames"`
 		Selfie bool `json:"selfie"` // and the frames; the template stays
 	} `json:"discard"`
+	// TimeZone is the IANA name of the zone in which the tenant's days begin; empty: UTC.
+	TimeZone   string `json:"time_zone"`
 	Statistics struct {
 		// KeepDays is the age at which the figures of the reports are deleted; 0 means never.
 		KeepDays int `json:"keep_days"`
@@ -223,6 +226,9 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	if n := s.Statistics.KeepDays; n != 0 && (n < state.MinStatisticsDays || n > state.MaxStatisticsDays) {
 		d.AddMistake("statistics/keep_days", "keep_days must be %d to %d", state.MinStatisticsDays, state.MaxStatisticsDays)
+	}
+	if _, isKnown := calendar.LoadZone(s.TimeZone); !isKnown {
+		d.AddMistake("time_zone", "unknown time zone %.60q: use an IANA name, such as Europe/Berlin or UTC", s.TimeZone)
 	}
 	s.checkPresence(d)
 	s.checkReview(d)

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -25,53 +26,96 @@ type Comment struct {
 
 // Assign asks a user or client to take an open case, or withdraws the assignment if assignee is "".
 func (s *Service) Assign(ctx context.Context, c access.Caller, of, assignee string, idem *proposal.Idempotency) (*Case, error) {
-	from, err := allowedQueues(c, "")
-	if err != nil {
-		return nil, err
-	}
-	row, err := s.loadForTeamwork(ctx, c.Tenant, of)
+	row, p, err := s.assignment(ctx, c, of, assignee)
 	if err != nil {
 		return nil, err
 	}
 	e := caseEvent(c, audit.ReviewAssign, row)
-	if e.Reason = "withdrawn"; assignee != "" {
+	if assignee == "" {
+		e.Reason = "withdrawn"
+	} else {
+		e.Reason = ""
+		e.Facts["assignee"] = assignee
+	}
+	out, err := s.proposeStep(ctx, c, of, command.Type_ASSIGN_CASE, p, idem, e)
+	return out, explainAssignment(err)
+}
+
+// CheckAssignment returns the error that Assign would return now, so that several cases are assigned all or not at all.
+func (s *Service) CheckAssignment(ctx context.Context, c access.Caller, of, assignee string) error {
+	row, p, err := s.assignment(ctx, c, of, assignee)
+	if err != nil {
+		return err
+	}
+	refusal, err := state.Read(s.store.State, func(v *state.View) (state.Refusal, error) { return v.AssignmentRefusal(row, p, c.Client, s.now(v)) })
+	if refusal == state.CaseClosed {
+		return s.caseStateError(c, of, command.Type_ASSIGN_CASE, proposal.Refusal(refusal))
+	}
+	return cmp.Or(err, explainAssignment(proposal.Refusal(refusal)))
+}
+
+// assignment checks an assignee, and returns the row of the case with the command that assigns it.
+func (s *Service) assignment(ctx context.Context, c access.Caller, of, assignee string) (*command.Case, *command.AssignCase, error) {
+	from, err := allowedQueues(c, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	row, err := s.loadForTeamwork(ctx, c.Tenant, of)
+	if err != nil {
+		return nil, nil, err
+	}
+	if assignee != "" {
 		roles, err := s.activeRoles(c.Tenant, assignee)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if !state.WorksOn(roles, row.Desk) {
-			return nil, problem.New(problem.BadValue, "the assignee must be an active user or client who may work on the %s queue", row.Desk).
+			return nil, nil, problem.New(problem.BadValue, "the assignee must be an active user or client who may work on the %s queue", row.Desk).
 				WithField("assignee")
 		}
 		from = slices.DeleteFunc(from, func(queue string) bool { return !state.WorksOn(roles, queue) }) // the case may move meanwhile
-		e.Reason, e.Facts["assignee"] = "", assignee
 	}
-	out, err := s.proposeStep(ctx, c, of, command.Type_ASSIGN_CASE, &command.AssignCase{Session: row.Session, Assignee: assignee, Desks: from}, idem, e)
+	return row, &command.AssignCase{Session: row.Session, Assignee: assignee, Desks: from}, nil
+}
+
+func explainAssignment(err error) error {
 	if errors.Is(err, proposal.Refusal(state.SamePerson)) { // OwnSession is of the same kind
-		return nil, problem.New(problem.SecondPerson, "the assignee has already voted on this case, or has sent its session").WithField("assignee").
-			WithAdvice("assign it to somebody else")
+		return problem.New(problem.SecondPerson, "the assignee has already voted on this case, or has sent its session").WithField("assignee").
+			WithAdvice("assign it to another person")
 	}
-	return out, err
+	return err
 }
 
 // AddNote adds a note for colleagues to a case, whoever has claimed it.
 func (s *Service) AddNote(ctx context.Context, c access.Caller, of, text string, idem *proposal.Idempotency) (*Case, error) {
-	row, err := s.loadForTeamwork(ctx, c.Tenant, of)
+	p, e, err := s.note(ctx, c, of, text)
 	if err != nil {
 		return nil, err
 	}
+	return s.proposeStep(ctx, c, of, command.Type_NOTE_CASE, p, idem, e)
+}
+
+// CheckNote returns an error if AddNote would refuse a text, so that a step which comes with a note is not taken without it.
+func (s *Service) CheckNote(ctx context.Context, c access.Caller, of, text string) error {
+	_, _, err := s.note(ctx, c, of, text)
+	return err
+}
+
+// note checks a note, and returns the command and the event that add it.
+func (s *Service) note(ctx context.Context, c access.Caller, of, text string) (*command.NoteCase, *command.Event, error) {
+	row, err := s.loadForTeamwork(ctx, c.Tenant, of)
+	if err != nil {
+		return nil, nil, err
+	}
 	if strings.TrimSpace(text) == "" {
-		return nil, problem.New(problem.BadValue, "the note is empty").WithField("note")
+		return nil, nil, problem.New(problem.BadValue, "the note is empty").WithField("note")
 	}
 	if len(row.Comments) >= state.MaxNotes {
-		return nil, problem.New(problem.CaseClosed, "the case already has %d notes", state.MaxNotes).WithAdvice("write the note with your decision")
+		return nil, nil, problem.New(problem.CaseClosed, "the case already has %d notes", state.MaxNotes).WithAdvice("write the note with your decision")
 	}
 	e := caseEvent(c, audit.ReviewNote, row)
 	sealed, err := s.sealNote(e, row, text)
-	if err != nil {
-		return nil, err
-	}
-	return s.proposeStep(ctx, c, of, command.Type_NOTE_CASE, &command.NoteCase{Session: row.Session, Note: sealed}, idem, e)
+	return &command.NoteCase{Session: row.Session, Note: sealed}, e, err
 }
 
 // loadForTeamwork returns the row of a case that is to be assigned or given a note.

@@ -133,7 +133,7 @@ func ShortReason(code string) string {
 	case "liveness.background", "liveness.doubtful", "liveness.not_assessed":
 		return "Liveness inconclusive"
 	case "match.doubtful":
-		return "Borderline face match"
+		return "Face match too low"
 	case "match.not_compared":
 		return "Faces not compared"
 	case "match.other_person", "selfie.other_person":

@@ -104,6 +104,9 @@ func compileSet(document []byte) (*Rules, *strictyaml.Document, error) {
 			r.otherwise = base.Otherwise
 		}
 	}
+	if s.Name == defaultName && !isDefault(document, d) {
+		s.Name = copyName
+	}
 	hash := sha256.Sum256(canonical)
 	r.id, r.examples, r.without = RuleSet{s.Name, s.Version, hex.EncodeToString(hash[:])}, s.Cases, s.Without
 	r.sources = hashSources(document, s.Extends == defaultName)
@@ -193,6 +196,14 @@ func (r *Rules) JSON() ([]byte, error) {
 	return json.Marshal(all)
 }
 
+// copyName replaces the name of a set that calls itself the default and is not this release's, so that no decision claims the built-in rules.
+const copyName = defaultName + "-copy"
+
+// isDefault reports whether a document has the contents of the built-in rule set.
+func isDefault(document []byte, d *strictyaml.Document) bool {
+	return bytes.Equal(document, defaultSet) || bytes.Equal(d.JSON, strictyaml.Read(defaultSet, &setDocument{}).JSON)
+}
+
 // Version returns the rule set's name, version and hash.
 func (r *Rules) Version() string { return r.id.String() }
 
@@ -261,3 +272,16 @@ var (
 	// ErrCost means that a rule set's estimated or actual cost exceeds the limit.
 	ErrCost = errors.New("the rules cost too much to evaluate")
 )
+
+// TextsIn is like Rules.Texts for the reasons that a stored document itself defines. It compiles nothing.
+func TextsIn(document []byte) map[string]string {
+	s, _ := parseSet(document)
+	all := map[string]string{}
+	for _, b := range s.Otherwise {
+		all[b.Reason] = b.Text
+	}
+	for _, r := range s.Rules {
+		all[r.Reason] = r.Text
+	}
+	return all
+}

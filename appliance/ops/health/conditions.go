@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -262,7 +263,7 @@ func isSilent(m membership.MemberStatus) bool { return m.Report.Setup == nil || 
 
 // TenantConditions returns the conditions that each tenant must meet by itself.
 func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Conditions, err error) {
-	var hasTwoAdministrators, screensElsewhere bool
+	var hasTwoAdministrators, mayBeOnePerson, screensElsewhere bool
 	appoint := createAdministrator
 	var retention *command.Retention
 	if err := g.State.View(func(v *state.View) error {
@@ -275,6 +276,9 @@ func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Condi
 			appoint = replaceAdministrator
 		}
 		if hasTwoAdministrators, err = v.HasTwoHolders(tenant, state.TenantAdmin); err != nil {
+			return err
+		}
+		if mayBeOnePerson, err = isFirstKeyAndOneUser(v, tenant, state.TenantAdmin); err != nil {
 			return err
 		}
 		retention, err = v.Retention(tenant)
@@ -290,12 +294,32 @@ func (g *GoLive) TenantConditions(ctx context.Context, tenant string) (all Condi
 	}
 
 	all.add(AdministratorsCondition, administratorsTitle,
-		failIf(!hasTwoAdministrators, "the tenant has only one administrator (an invited user counts after the first sign-in)", appoint))
+		failIf(!hasTwoAdministrators, "the tenant has only one administrator (an invited user counts after the first sign-in)", appoint),
+		failIf(mayBeOnePerson, "the administrators are the setup key and one user, who may well hold that key", createAdministrator))
 	all = append(all, retentionCondition(retention))
 	all.add(ScreeningCondition, "Customers are screened",
 		failIf(gap != "", gap+" (a compliance officer imports one, or two people run 'gatehouse lists elsewhere')",
 			"gatehouse lists import FILE && gatehouse lists activate LIST"))
 	return all, nil
+}
+
+// isFirstKeyAndOneUser reports whether a role is held only by the key that a tenant began with, and by one user. Whoever sets up a
+// tenant usually invites themselves first.
+func isFirstKeyAndOneUser(v *state.View, tenant, role string) (bool, error) {
+	clients, err1 := v.Clients(tenant, "", math.MaxInt)
+	users, err2 := v.Users(tenant, "", math.MaxInt)
+	if err := cmp.Or(err1, err2); err != nil || len(clients) == 0 {
+		return false, err
+	}
+	first := slices.MinFunc(clients, func(a, b *command.Client) int { return cmp.Compare(a.CreatedNs, b.CreatedNs) })
+	clients = slices.DeleteFunc(clients, func(c *command.Client) bool {
+		return c.RevokedNs != 0 || c.EmergencySecretNs != 0 || !slices.Contains(c.Roles, role)
+	})
+	users = slices.DeleteFunc(users, func(u *command.User) bool {
+		isOnlyInvited := len(u.Secrets) == 0 && len(u.External) == 0
+		return u.DisabledNs != 0 || isOnlyInvited || !slices.Contains(u.Roles, role)
+	})
+	return len(users) == 1 && slices.Equal(clients, []*command.Client{first}), nil
 }
 
 // retentionCondition is also met by periods that are approved and only wait for their day, and then says when that is.

@@ -215,6 +215,8 @@ type Case struct {
 	// SecretVote means that the first of two votes is cast. It is not among the steps until the second one is.
 	SecretVote bool   `json:"secret_vote,omitempty"`
 	Steps      []Step `json:"steps"`
+
+	labels []string // of the reasons; one of the bank's own has the text of its rule
 }
 
 // The actions that are not among the steps of the stored case.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
@@ -38,7 +37,7 @@ func (x *Session) outcome() document.Notice {
 	switch votes := x.votes(); {
 	case x.State == state.InReview:
 		n.Text = cmp.Or(x.formerOutcome(), "Not decided yet.") + " Waiting for a review of: " +
-			cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
+			cmp.Or(strings.Join(x.Case.reasons(), "; "), "the case") + "."
 	case x.State == state.Erased:
 		n.Text = "The data of this session was deleted."
 	case x.Cancelled:
@@ -98,7 +97,7 @@ func (c *Case) reasons() []string {
 	if c == nil {
 		return nil
 	}
-	return c.Reasons
+	return c.labels
 }
 
 // lastReason returns the reason of the last step that is no note, or "".
@@ -379,7 +378,7 @@ func (c *Case) blocks() []document.Block {
 		return nil
 	}
 	blocks := []document.Block{grid(3, code("Case ID", c.ID), fact("Queue", words(c.Queue)),
-		fact("Reasons", strings.Join(review.ShortReasons(c.Reasons), "; ")), code("Decided together with", c.DecidedWith))}
+		fact("Reasons", strings.Join(c.labels, "; ")), code("Decided together with", c.DecidedWith))}
 	if c.SecretVote {
 		blocks = append(blocks, document.Paragraph("The first of two reviewers has voted. That vote stays secret until the second one is cast."))
 	}

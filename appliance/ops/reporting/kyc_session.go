@@ -1,6 +1,7 @@
 package reporting
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -165,6 +166,13 @@ func (s *Service) addCase(c access.Caller, x *Session) error {
 		return err
 	}
 	x.Case = &Case{ID: own.ID, State: own.State, Queue: own.Desk, Reasons: nonNil(own.Reasons), SecretVote: own.Voted, Steps: s.steps(c, own)}
+	texts, err := s.Policies.ReasonTexts(c.Tenant)
+	if err != nil {
+		return err
+	}
+	for _, label := range review.ShortReasons(own.Reasons) {
+		x.Case.labels = append(x.Case.labels, cmp.Or(texts[label], label))
+	}
 	x.Pictures = append(x.Pictures, listPictures(own.Earlier, true)...)
 	for _, e := range own.Entered {
 		x.Corrections = append(x.Corrections, Correction{e.Identity, s.actor(c, e.By), e.At})

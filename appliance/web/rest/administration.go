@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // checkName checks that a name is 1 to 128 bytes of printable text.
@@ -55,7 +56,14 @@ func (s *Server) listClients(r *request, params api.ListClientsParams) (*api.Cli
 	if err != nil {
 		return nil, err
 	}
+	tags, err := r.readTags(state.ObjectClient)
+	if err != nil {
+		return nil, err
+	}
 	all, err := s.Admin.Clients(r.ctx, r.who, after, n)
+	for i, c := range all {
+		all[i].Etag = tags[c.Id]
+	}
 	return &api.Clients{Clients: all, Next: nextPage(all, n, func(c api.Client) string { return c.Id })}, err
 }
 

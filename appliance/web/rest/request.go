@@ -24,6 +24,8 @@ type request struct {
 	ctx    context.Context
 	who    access.Caller
 	status int // of a success; the description's first, unless the handler changes it
+	// version is that of the object which a read returns, or empty.
+	version string
 
 	server *Server
 	key    *api.IdempotencyKey   // nil if the client sent none
@@ -34,7 +36,11 @@ type request struct {
 // serve runs an operation and turns its error into a problem.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, status int, key *api.IdempotencyKey, do func(*request) error) {
 	s.RunHandler(r, func(c access.Caller) error {
-		return do(&request{Request: r, w: w, ctx: r.Context(), who: c, status: status, server: s, key: key, hash: requestHash(r)})
+		call := &request{Request: r, w: w, ctx: r.Context(), who: c, status: status, server: s, key: key, hash: requestHash(r)}
+		if err := call.useVersions(); err != nil {
+			return err
+		}
+		return do(call)
 	}, func(c access.Caller, err error) { WriteProblem(w, c.Request, err) })
 }
 
@@ -137,6 +143,9 @@ func respond[T any](r *request, out *T, err error) error {
 	b, err := r.encode(out)
 	if err != nil {
 		return err
+	}
+	if r.version != "" {
+		r.w.Header().Set("ETag", formatTag(r.version))
 	}
 	r.w.Header().Set("Content-Length", strconv.Itoa(len(b)+1))
 	return r.sendText("application/json", append(b, '\n'))

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
@@ -143,7 +144,27 @@ func (s *Server) setHold(r *request, object string, in api.HoldRequest) (*api.Ho
 	if strings.TrimSpace(in.Reason) == "" || utf8.RuneCountInString(in.Reason) > maxReason {
 		return nil, problem.New(problem.BadValue, "reason must have 1 to %d characters", maxReason).WithField("reason")
 	}
-	return s.Retention.PlaceHold(r.ctx, r.who, object, in.Reason, opt.Value(in.Until))
+	until, err := s.endOfHold(r, in)
+	if err != nil {
+		return nil, err
+	}
+	return s.Retention.PlaceHold(r.ctx, r.who, object, in.Reason, until)
+}
+
+// endOfHold returns the instant at which a hold is to end, or zero.
+func (s *Server) endOfHold(r *request, in api.HoldRequest) (time.Time, error) {
+	if in.LastDay == nil {
+		return opt.Value(in.Until), nil
+	}
+	if in.Until != nil {
+		return time.Time{}, problem.New(problem.BadValue, "give either until or last_day").WithField("last_day")
+	}
+	day, err := calendar.ParseDate("last_day", *in.LastDay)
+	if err != nil {
+		return day, err
+	}
+	zone, err := s.Policies.Zone(r.who.Tenant)
+	return zone.End(day), err
 }
 
 func (s *Server) clearHold(r *request, object string) (*api.Hold, error) {

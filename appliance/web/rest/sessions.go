@@ -98,15 +98,15 @@ func parseUntil(until *api.WaitUntil) (session.WaitMode, error) {
 	return 0, problem.New(problem.BadValue, "until must be decided or final").WithField("until")
 }
 
-// maxTag limits the length of If-None-Match. Our ETags have 20 characters.
+// maxTag limits the length of If-None-Match. Our ETags have 45 characters.
 const maxTag = 128
 
-// sessionETag returns a hash of a session as the caller sees it. The session's revision cannot be used: it is
+// sessionETag returns a session's version, with a hash of the session as the caller sees it. Its revision cannot be used: it is
 // an index of the Raft log, which shows how busy other tenants are.
 func (r *request) sessionETag(x *session.Session, said responseOptions) (string, error) {
 	b, err := r.encode(new(sessionResponse(x, said)))
 	sum := sha256.Sum256(append(b, said.Tag...))
-	return fmt.Sprintf(`W/"%x"`, sum[:8]), err
+	return formatTag(fmt.Sprintf("%s_%x", state.SessionVersion(x.Session), sum[:8])), err
 }
 
 func (s *Server) attendSession(r *request, id string) (*api.Session, error) {

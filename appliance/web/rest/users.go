@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 func userResponse(u *staff.User) api.User {
@@ -32,8 +33,16 @@ func (s *Server) listUsers(r *request, params api.ListUsersParams) (*api.Users, 
 	if err != nil {
 		return nil, err
 	}
+	tags, err := r.readTags(state.ObjectUser)
+	if err != nil {
+		return nil, err
+	}
 	all, err := s.Staff.Users(r.ctx, r.who, after, n)
-	return &api.Users{Users: convertAll(all, userResponse), Next: nextPage(all, n, (*staff.User).GetId)}, err
+	users := convertAll(all, userResponse)
+	for i, u := range users {
+		users[i].Etag = tags[u.Id]
+	}
+	return &api.Users{Users: users, Next: nextPage(all, n, (*staff.User).GetId)}, err
 }
 
 func (s *Server) inviteUser(r *request, in api.UserRequest) (*api.User, error) {

@@ -29,7 +29,14 @@ func parseSubscription(in api.WebhookRequest) (s webhook.Subscription, err error
 }
 
 func (s *Server) listWebhooks(r *request) (*api.Webhooks, error) {
+	tags, err := r.readTags(state.ObjectWebhook)
+	if err != nil {
+		return nil, err
+	}
 	all, err := s.Webhooks.Webhooks(r.ctx, r.who)
+	for i, w := range all {
+		all[i].Etag = tags[w.Id]
+	}
 	return &api.Webhooks{Webhooks: all}, err
 }
 

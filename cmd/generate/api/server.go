@@ -36,7 +36,7 @@ func (e *endpoint) serverMethod() (string, error) {
 		switch {
 		case a.In == "path":
 			signature, args = signature+", "+a.variable()+" "+a.Schema.goType(), args+", "+a.variable()
-		case a.Name == "Gatehouse-Version", a.Name == "Accept-Language": // overlay.yaml removes them
+		case a.Name == "Gatehouse-Version", a.Name == "Accept-Language", a.Name == "If-Match": // overlay.yaml removes them
 		case a.Name == "Idempotency-Key":
 			hasParams, key = true, "params.IdempotencyKey"
 		case a.Name == "Purpose" && a.Required:

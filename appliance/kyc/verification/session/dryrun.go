@@ -45,7 +45,7 @@ type Difference struct {
 	At       time.Time
 	Was, Is  string // outcomes under the active policy and under the draft
 	Codes    []string
-	Reviewed string // the reviewers' outcome; empty if there was no review
+	Reviewed string // the reviewers' outcome; empty if they have decided nothing
 }
 
 // DryRunQuery selects the sessions for a dry run.
@@ -152,8 +152,15 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 	for _, r := range reasons {
 		d.Codes = append(d.Codes, r.Code)
 	}
-	if row.State != past.Outcome {
+	if row.State != state.Approved && row.State != state.Rejected {
+		return d, nil
+	}
+	c, err := state.Read(s.store.State, func(v *state.View) (*command.Case, error) { return v.Case(row.Tenant, row.Id) })
+	if errors.Is(err, state.ErrNotFound) {
+		return d, nil
+	}
+	if row.State != past.Outcome || len(state.Votes(c)) > 0 {
 		d.Reviewed = row.State
 	}
-	return d, nil
+	return d, err
 }

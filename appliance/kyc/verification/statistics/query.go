@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
-	_ "time/tzdata" // an air-gapped host may have no zone database
 
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 )
 
@@ -33,7 +33,7 @@ const (
 type Query struct {
 	// From and To are the first and the last day, as YYYY-MM-DD. The default is the 30 days up to today.
 	From, To string
-	// Zone is the IANA name of the time zone in which days begin. The default is UTC.
+	// Zone is the IANA name of the time zone in which days begin. The default is the tenant's.
 	Zone string
 	// Branch selects one branch. The default is all.
 	Branch string
@@ -44,7 +44,7 @@ type Query struct {
 // span is a checked query. Its first day is a date, kept as midnight in UTC so that no zone affects arithmetic.
 type span struct {
 	Query
-	zone  *time.Location
+	zone  calendar.Zone
 	first time.Time
 	days  int
 }
@@ -52,10 +52,11 @@ type span struct {
 // resolve checks q and fills in its defaults.
 func (q Query) resolve(now time.Time) (s span, err error) {
 	q.Zone = cmp.Or(q.Zone, "UTC")
-	if s.zone, err = time.LoadLocation(q.Zone); err != nil || q.Zone == "Local" { // nodes may differ in their local zone
+	var isKnown bool
+	if s.zone, isKnown = calendar.LoadZone(q.Zone); !isKnown {
 		return s, badValue("zone", "unknown time zone %.60q: use an IANA name, such as Europe/Berlin or UTC", q.Zone)
 	}
-	last, err := parseDay("to", cmp.Or(q.To, now.In(s.zone).Format(time.DateOnly)))
+	last, err := parseDay("to", cmp.Or(q.To, s.zone.Date(now).Format(time.DateOnly)))
 	if err != nil {
 		return s, err
 	}
@@ -107,14 +108,7 @@ func defaultBucket(days int) Bucket {
 }
 
 // dayStart returns the first instant of the n-th day of the range. n may lie outside the range.
-func (s span) dayStart(n int) time.Time {
-	date := s.first.AddDate(0, 0, n)
-	t := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, s.zone)
-	if t.Day() != date.Day() { // summer time began at midnight, so the day has none
-		_, t = t.ZoneBounds()
-	}
-	return t
-}
+func (s span) dayStart(n int) time.Time { return s.zone.Start(s.first.AddDate(0, 0, n)) }
 
 // boundaries returns the start of each bucket, and then the end of the range. The first and the last week or
 // month are cut off at the range.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/state"
 	"gatehouse/store/state/tally"
@@ -17,12 +18,15 @@ import (
 
 // Service reads the statistics. It is safe for concurrent use.
 type Service struct {
+	// Zone returns the time zone of a tenant. If it is nil, that is UTC.
+	Zone func(tenant string) (calendar.Zone, error)
+
 	store *records.Store
 	costs *Costs
 }
 
 // New returns a Service.
-func New(store *records.Store) *Service { return &Service{store, NewCosts(store)} }
+func New(store *records.Store) *Service { return &Service{store: store, costs: NewCosts(store)} }
 
 // BranchLabel returns what a page calls a branch.
 func BranchLabel(name string) string {
@@ -39,11 +43,18 @@ func BranchLabel(name string) string {
 // so that verifications go on meanwhile; today's parts may therefore differ by those that end during the call.
 func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report, error) {
 	q.Branch = cmp.Or(q.Branch, c.OwnBranch)
-	span, err := q.resolve(s.store.Now())
-	if err != nil {
+	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.store.Cluster.Read(ctx); err != nil {
+	if q.Zone == "" && s.Zone != nil {
+		zone, err := s.Zone(c.Tenant)
+		if err != nil {
+			return nil, err
+		}
+		q.Zone = zone.String()
+	}
+	span, err := q.resolve(s.store.Now())
+	if err != nil {
 		return nil, err
 	}
 	r := &Report{Query: span.Query}
@@ -111,7 +122,7 @@ func (r *Report) describe(v *state.View, tenant string, span span) error {
 		return err
 	}
 	if ns := v.StatisticsSince(); ns != 0 {
-		r.Since = time.Unix(0, ns).In(span.zone)
+		r.Since = time.Unix(0, ns).In(span.zone.Location())
 	}
 	switch {
 	case days > 0 && time.Unix(0, v.Time()).AddDate(0, 0, -days).After(span.dayStart(-span.days)):

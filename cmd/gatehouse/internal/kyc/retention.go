@@ -332,6 +332,7 @@ Example:
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.reasonFile, "reason-file", "", "read the reason from this `FILE` (- is stdin)")
 			cli.TimeVar(fs, &o.until, "until", "keep the hold until this `TIME` (default: until it is lifted)")
+			cli.OptionalVar(fs, &o.lastDay, "last-day", "or until the end of this `DAY` in the tenant's time zone, such as 2027-03-31")
 		},
 		Run: o.runSet,
 	}, {
@@ -369,6 +370,7 @@ Example:
 
 type holdOptions struct {
 	until              *time.Time
+	lastDay            *string
 	reasonFile, cursor string
 }
 
@@ -381,7 +383,7 @@ func (o *holdOptions) runSet(ctx context.Context, c *cli.Call, args []string) er
 		return err
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Hold, error) {
-		return n.SetHold(ctx, args[0], api.HoldRequest{Reason: why, Until: o.until})
+		return n.SetHold(ctx, args[0], api.HoldRequest{Reason: why, Until: o.until, LastDay: o.lastDay})
 	}, describeHold)
 }
 

@@ -29,7 +29,7 @@ Example:
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.query.From, "from", "", "first `DAY`, as YYYY-MM-DD (default: 29 days before the last)")
 			fs.StringVar(&o.query.To, "to", "", "last `DAY`, as YYYY-MM-DD (default: today)")
-			fs.StringVar(&o.query.Zone, "zone", "", "time `ZONE` in which days begin, such as Europe/Berlin (default: UTC)")
+			fs.StringVar(&o.query.Zone, "zone", "", "time `ZONE` in which days begin, such as Europe/Berlin (default: the tenant's)")
 			fs.StringVar(&o.query.Branch, "branch", "", "count only the branch with this `LABEL`")
 			fs.StringVar((*string)(&o.query.Bucket), "bucket", "", "`LENGTH` of the series' intervals: hour, day, week or month (default: by the range)")
 			fs.BoolVar(&o.csv, "csv", false, "print CSV")
