@@ -145,6 +145,7 @@ type TenantRequest struct {
 	Delete           bool
 	Recipients       []string
 	By, Approver     string
+	WhyNot           string // the user cannot approve it
 	Own              bool
 	At, Expires      time.Time
 }

@@ -62,8 +62,9 @@ type ModelRollback struct {
 type ModelProposal struct {
 	Step, Text, By    string
 	At                time.Time
-	Own               bool  // the user proposed it
-	Percent, BudgetMs int64 // of a canary
+	Own               bool   // the user proposed it
+	WhyNot            string // the user cannot approve it
+	Percent, BudgetMs int64  // of a canary
 }
 
 // Promotion is the page that shows each tenant's dry run before a promotion.

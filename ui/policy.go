@@ -92,7 +92,8 @@ type PendingPolicy struct {
 	Change, Version uint64
 	By              string
 	At              time.Time
-	Own             bool // the user is its author
+	Own             bool   // the user is its author
+	WhyNot          string // the user cannot approve it
 	Changes         []ValueChange
 }
 

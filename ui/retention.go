@@ -37,7 +37,7 @@ type Proposal struct {
 	At       time.Time
 	Approved string    // the approver, if any
 	From     time.Time // when it takes effect
-	Own      bool      // the user is its author, so someone else must approve it
+	WhyNot   string    // the user cannot approve it
 	Periods  []Period
 }
 

@@ -40,6 +40,7 @@ type TrustChange struct {
 	Version, By string
 	At          time.Time
 	Own         bool
+	WhyNot      string // the user cannot approve it
 	Items       []TrustItem
 	Countries   []TrustCountry
 	Notes       []string

@@ -202,7 +202,7 @@ func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	decision := map[string]string{"outcome": "rejected", "reason": "withdrawn"} // approving the entered identity would take two people
 	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"},
 		"escalateCase": {"claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {
-		body := map[string]*Body{"decision": JSON(decision), "reopen": JSON(`{}`)}[step]
+		body := map[string]*Body{"decision": JSON(decision), "reopen": JSON(`{"note":"a tip"}`)}[step]
 		c.Do(t, "POST", "/v1/cases/"+of+"/"+step, body).Want(t, 200)
 	}
 }

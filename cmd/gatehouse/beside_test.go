@@ -202,7 +202,7 @@ func (c *testCluster) useVersion4(s *testNode) {
 	do("office", "case", "escalate", taken.Id)
 	do("office", "case", "claim", taken.Id)
 	do("office", "case", "decide", taken.Id, "--outcome", "approved", "--reason", "other_on_file")
-	do("office", "case", "reopen", taken.Id)
+	do("office", "case", "reopen", taken.Id, "--note-file", reason)
 	do("office", "case", "claim", taken.Id)
 	do("office", "case", "retake", taken.Id, "selfie")
 

@@ -78,7 +78,7 @@ func TestSetupLiveContinuesAfterAnError(t *testing.T) {
 	clients := runJSON[api.Clients](t, g.testNode, "admin", "client", "list").Clients
 	assert.Len(t, clients, 5, "clients")
 	assert.True(t, slices.ContainsFunc(clients, func(c api.Client) bool { return c.MayVouch != nil }), "whether a key may vouch")
-	invitation := g.runAs(t, "admin", "user", "invite", "--role", "reviewer")
+	invitation := g.runAs(t, "admin", "user", "invite", "--role", "reviewer", "--name", "Ada")
 	assert.Equal(t, cli.ExitRefused, invitation.code, "exit code of an invitation that awaits approval")
 	assert.Contains(t, invitation.stdout, "https://", "its link")
 

@@ -40,7 +40,7 @@ func TestExportATenant(t *testing.T) {
 	want(s.runAs(t, "office", "hold", "set", second.Subject, "--reason-file", s.secretFile(t, "hold", "court order 17")), 0, "")
 	want(s.runAs(t, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "why", "known fraudster")), 0, "")
 	want(s.runAs(t, "office", "lists", "import", s.secretFile(t, "watch.csv", "id,type,name\nw-1,organisation,Utopia Trading\n")), 0, "")
-	want(s.runAs(t, "admin", "user", "invite", "--role", "reviewer"), 0, "")
+	want(s.runAs(t, "admin", "user", "invite", "--role", "reviewer", "--name", "Ada"), 0, "")
 
 	key, file, dir := filepath.Join(s.dir, "receiver.key"), filepath.Join(s.dir, "bank.tar.age"), filepath.Join(s.dir, "bank")
 	want(gatehouse(t, "tenant", "keygen", "--out", key), 0, "age1")

@@ -52,6 +52,8 @@ type Input struct {
 	Files  []*File
 	// Partial is set if a missing field says nothing, so that a box without a value is not taken as unticked.
 	Partial bool
+	// IsQuery is set for the input of a form that is not sent by POST.
+	IsQuery bool
 
 	shown url.Values
 }

@@ -173,9 +173,12 @@ func (d *document) formOf(in *Input, address string) *pageForm {
 	isOfAnother := func(c *control) bool {
 		return c.kind() == "hidden" && in.Values.Has(c.name) && !slices.Equal(c.values(), in.Values[c.name])
 	}
-	from := cmp.Or(in.Values.Get(idField), in.Action)
 	for _, f := range d.forms {
-		if f.has("data-carries") || (f.identity() != from && !slices.Contains(f.actions, from)) {
+		isNamed := f.identity() == in.Values.Get(idField)
+		if !in.Values.Has(idField) {
+			isNamed = slices.Contains(f.actions, in.Action)
+		}
+		if !isNamed || f.has("data-carries") || (f.get("method") == "post") == in.IsQuery {
 			continue
 		}
 		if f.has("id") || !slices.ContainsFunc(f.controls, isOfAnother) {

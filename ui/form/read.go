@@ -109,7 +109,7 @@ func (s *Submission) beginStream(r *http.Request, boundary string) error {
 		s.ended = s.advance()
 	}
 	if s.ended == io.EOF {
-		return nil
+		return s.lost
 	}
 	return s.ended
 }

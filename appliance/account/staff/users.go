@@ -70,6 +70,9 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, n Invitee, idem *
 	if err != nil {
 		return nil, err
 	}
+	if strings.TrimSpace(n.Name+n.Login) == "" { // colleagues and auditors would see only an ID
+		return nil, problem.New(problem.BadValue, "a user needs a name, or a name to sign in with").WithField("name")
+	}
 	t, err := s.tenant(c.Tenant)
 	if err != nil {
 		return nil, err

@@ -196,7 +196,7 @@ func TestLinksAfterAPromotion(t *testing.T) {
 	w := found(t)
 	tenant := w.admin()
 	tenant.Roles = []access.Role{access.TenantAdmin}
-	once, n := &proposal.Idempotency{Key: sum("key"), Request: sum("request")}, staff.Invitee{Roles: []access.Role{access.Reviewer}}
+	once, n := &proposal.Idempotency{Key: sum("key"), Request: sum("request")}, staff.Invitee{Name: "Ada", Roles: []access.Role{access.Reviewer}}
 	u, err := w.Invite(t.Context(), tenant, n, once)
 	must(t, err)
 	_, err = w.ChangeRoles(t.Context(), w.admin(), u.Id, []access.Role{access.PlatformAdmin})

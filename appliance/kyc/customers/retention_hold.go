@@ -52,6 +52,9 @@ func (s *Retention) resolveSubject(tenant, object string) (kind, subject string,
 // PlaceHold places a legal hold on a person or session. Nothing is deleted, even on request, until the given
 // time or, if that is zero, until the hold is lifted.
 func (s *Retention) PlaceHold(ctx context.Context, c access.Caller, object, reason string, until time.Time) (*api.Hold, error) {
+	if err := records.CheckReason("reason", reason); err != nil {
+		return nil, err
+	}
 	h := &command.Hold{Object: object}
 	if !until.IsZero() {
 		if !until.After(s.store.Now()) || until.Year() > 2261 { // the last year that fits into int64 nanoseconds

@@ -140,6 +140,9 @@ func (s *Service) addStanding(u *Subject) error {
 // Erase blocks access to a person's data at once, and deletes the rows, the wrapped key and the pictures,
 // including those of linked subjects. It returns the number of pictures removed.
 func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason string) (*Subject, int, error) {
+	if err := records.CheckErasureReason(reason); err != nil {
+		return nil, 0, err
+	}
 	if err := id.Check(id.Subject, subject); err != nil {
 		return nil, 0, problem.New(problem.NotFound, "the subject does not exist")
 	}

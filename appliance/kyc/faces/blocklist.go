@@ -25,6 +25,9 @@ import (
 // not remove it. The reason, and a picture that the caller has sent, are stored encrypted. Searches that start after
 // Block returns find the face.
 func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason string, idem *proposal.Idempotency) (*command.Blocked, error) {
+	if err := records.CheckReason("reason", reason); err != nil {
+		return nil, err
+	}
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil {
 		return nil, err
@@ -255,6 +258,9 @@ func (s *Service) openReason(row *command.Blocked) (string, error) {
 
 // Unblock erases a blocklist entry and returns its subject. When it returns, the face is in no gallery.
 func (s *Service) Unblock(ctx context.Context, c access.Caller, entry, reason string) (*command.Subject, error) {
+	if err := records.CheckErasureReason(reason); err != nil {
+		return nil, err
+	}
 	row, err := s.loadBlocked(c.Tenant, entry)
 	if err != nil {
 		return nil, err

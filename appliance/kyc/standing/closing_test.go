@@ -159,7 +159,7 @@ func TestBlocklistCaseFromVersion8Closes(t *testing.T) {
 	finalise(t, b)
 	require.Equal(t, state.StatusHeld, customerStatus(t, b, s))
 
-	_, err := b.Faces.Unblock(t.Context(), b.SecondOfficer, entry, "mistake")
+	_, err := b.Faces.Unblock(t.Context(), b.SecondOfficer, entry, "error")
 	kyctest.WantProblem(t, err, problem.AwaitsApproval)
 	unblock(t, b, entry)
 	assert.Equal(t, state.StatusClear, customerStatus(t, b, s))

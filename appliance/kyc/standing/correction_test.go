@@ -47,7 +47,7 @@ func TestOnlyAnApprovalIsCorrected(t *testing.T) {
 	s := b.OpenCase("K-1", emeka)
 	b.Reject(b.Reviewer, s, "not_established")
 
-	_, err := b.Reviews.Correct(t.Context(), b.Officer, s.Case, "", nil)
+	_, err := b.Reviews.Correct(t.Context(), b.Officer, s.Case, "misread", nil)
 	kyctest.WantProblem(t, err, problem.CaseClosed)
 }
 

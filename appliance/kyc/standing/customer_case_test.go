@@ -37,7 +37,7 @@ func statesOf(b *banktest.Bank, sessions ...*session.Session) (states []string) 
 
 func unblock(t *testing.T, b *banktest.Bank, entry string) {
 	t.Helper()
-	_, err := b.Faces.Unblock(t.Context(), b.Officer, entry, "mistake")
+	_, err := b.Faces.Unblock(t.Context(), b.Officer, entry, "error")
 	require.NoError(t, err, "removing the entry")
 	require.NoError(t, b.CatchUp(t.Context()))
 }

@@ -229,9 +229,12 @@ func (s *Service) recordAccess(ctx context.Context, c access.Caller, log string,
 	return s.Record(ctx, c, e)
 }
 
-// damagedError wraps err as a problem.Damaged, unless it is caused by cancellation or shutdown.
+// damagedError wraps err as a problem.Damaged, unless it says itself what is wrong, or is caused by cancellation, shutdown or a missing key.
 func damagedError(err error, origin string) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, state.ErrClosed) {
+		return err
+	}
+	if errors.As(err, new(*problem.Problem)) || errors.Is(err, keys.ErrSealed) || errors.Is(err, keys.ErrUnknownKey) {
 		return err
 	}
 	return problem.New(problem.Damaged, "the audit log %s cannot be read", origin).WithCause(err)

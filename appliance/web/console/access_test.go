@@ -123,7 +123,7 @@ func TestOtherTenant(t *testing.T) {
 	theirs["case"] = newCase(t, home)
 	theirs["session"] = id.WithKind(id.Session, theirs["case"])
 	theirs["subject"] = home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+theirs["session"], nil).Text(t, "subject")
-	theirs["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
+	theirs["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
 	theirs["client"] = home.Admin.ID
 	theirs["webhook"] = home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
 	theirs["entry"] = home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", uploadForm(t, map[string]string{

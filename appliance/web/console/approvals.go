@@ -222,10 +222,8 @@ func (v *requestContext) approveProposal() error {
 }
 
 func (v *requestContext) rejectProposal() error {
-	if _, err := v.Approvals.Reject(v.ctx(), v.who, v.r.PathValue("approval")); err != nil {
-		return err
-	}
-	return v.redirect(approvalsPath, "done", "dropped")
+	_, err := v.Approvals.Reject(v.ctx(), v.who, v.r.PathValue("approval"))
+	return v.back("dropped", err)
 }
 
 func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Request) {

@@ -18,6 +18,12 @@ func (v *requestContext) takesTwo() bool {
 	return two
 }
 
+// whyNotApprove says why the user cannot approve a request, or returns "". The approval checks again, so it ignores errors.
+func (v *requestContext) whyNotApprove(kind state.ProposalKind, object string) string {
+	why, _ := v.Approvals.WhyNot(v.ctx(), v.who, kind, object)
+	return toSentence(why)
+}
+
 // stepTaken returns what a step of a deletion has done, because a proposal takes effect at once in a trial or a test tenant.
 func (v *requestContext) stepTaken(step string) string {
 	isFree, _ := state.Read(v.State, func(view *state.View) (bool, error) { return view.IsFree(v.who.Tenant), nil })

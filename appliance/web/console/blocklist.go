@@ -2,10 +2,8 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
 	"strings"
-	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -98,36 +96,30 @@ func (v *requestContext) showBlocking() error {
 	return v.render(blockingTitle, p)
 }
 
-func (v *requestContext) addBlocked() error {
+func (v *requestContext) addBlocked() (err error) {
 	u := v.receiveUpload([]string{"from", "reason"}, []string{"face"})
 	defer u.release()
-	if u.err() == nil {
-		v.blockFrom(u)
-	}
 	if err := u.err(); err != nil {
 		return err
 	}
-	return v.redirect(blocklistPath, "done", "entry-added")
-}
+	picture, isChosen := u.parts["face"]
+	from := strings.ToLower(v.typed("from"))
+	if isChosen == (from != "") {
+		return problem.New(problem.BadValue, "enter an ID or choose a picture, but not both").WithField("from")
+	}
 
-// blockFrom adds the face that the form names, or notes in u why it cannot.
-func (v *requestContext) blockFrom(u *upload) {
-	from, reason, field := u.text("from"), u.text("reason"), "face"
-	picture, chosen := u.parts["face"]
-	u.require(reason != "" && utf8.RuneCountInString(reason) <= maxReason, "reason", fmt.Sprintf("Give a reason of at most %d characters.", maxReason))
-	u.require(chosen != (from != ""), "from", "Enter an ID or choose a picture, but not both.")
-	u.require(!chosen || len(picture) > 0, "face", "The file is empty.")
-	probe := faces.Sample{Picture: picture}
+	sample := faces.Sample{Picture: picture}
 	if from != "" {
-		var err error
-		field = "from"
-		probe.Session, err = v.sessionOf(strings.ToLower(from))
-		u.blame(field, err)
+		if sample.Session, err = v.sessionOf(from); err != nil {
+			return err
+		}
 	}
-	if u.err() != nil {
-		return
-	}
-	u.blame(field, v.Alone(v.who, v.r, func() error { _, err := v.Faces.Block(v.ctx(), v.who, probe, reason, v.idem); return err }))
+	return v.Alone(v.who, v.r, func() error {
+		if _, err := v.Faces.Block(v.ctx(), v.who, sample, u.text("reason"), v.idem); err != nil {
+			return err
+		}
+		return v.redirect(blocklistPath, "done", "entry-added")
+	})
 }
 
 // sessionOf returns the session that an ID stands for: for a customer, the one that their identity is from.
@@ -158,15 +150,15 @@ func (v *requestContext) sessionOf(text string) (string, error) {
 }
 
 // removalReasons returns the reasons for removing an entry, with the API's values.
-func removalReasons(chosen string) []ui.Option {
-	return selectOption(chosen, ui.Option{Text: "Choose a reason"}, ui.Option{Value: "error", Text: "Added in error"},
+func removalReasons() []ui.Option {
+	return selectOption("", ui.Option{Text: "Choose a reason"}, ui.Option{Value: "error", Text: "Added in error"},
 		ui.Option{Value: "retention", Text: "No longer needed"}, ui.Option{Value: "subject_request", Text: "Request by the person"},
 		ui.Option{Value: "legal", Text: "Legal obligation"})
 }
 
 func (v *requestContext) unblockingPage() (*ui.Unblocking, error) {
 	v.setBlocklistPurpose()
-	p := &ui.Unblocking{Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons("")}
+	p := &ui.Unblocking{Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons()}
 	p.TakesTwo = v.takesTwo()
 	row, reason, err := v.Faces.GetBlocked(v.ctx(), v.who, p.Entry.ID)
 	if errors.Is(err, problem.New(problem.Damaged, "")) { // it must be possible to remove a damaged entry
@@ -191,11 +183,7 @@ func (v *requestContext) showUnblocking() error {
 }
 
 func (v *requestContext) removeBlocked() error {
-	reason := v.r.PostForm.Get("reason")
-	if !anyChosen(removalReasons(reason)) {
-		return problem.New(problem.BadValue, "choose a reason for the removal").WithField("reason")
-	}
-	if _, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), reason); err != nil {
+	if _, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), v.typed("reason")); err != nil {
 		return err
 	}
 	return v.redirect(blocklistPath, "done", "entry-removed")

@@ -3,7 +3,6 @@ package console
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -142,9 +141,6 @@ func (v *requestContext) assignCase() error {
 	return v.redirect("/console/cases/"+c.ID, "done", "reassigned")
 }
 
-// maxBlockReason is the API's limit for the reason of a blocklist entry, in characters.
-const maxBlockReason = 1000
-
 // blockFace adds the face of a case to the blocklist, with the form's note as the reason.
 func (v *requestContext) blockFace() error {
 	of := v.r.PathValue("case")
@@ -162,12 +158,8 @@ func (v *requestContext) blockFace() error {
 // addToBlocklist adds the face of a rejected case.
 func (v *requestContext) addToBlocklist(c *review.Case, reason string) error {
 	votes := state.Votes(c.Case)
-	switch {
-	case c.State != state.CaseDecided || len(votes) == 0 || votes[len(votes)-1].Outcome != state.Rejected:
+	if c.State != state.CaseDecided || len(votes) == 0 || votes[len(votes)-1].Outcome != state.Rejected {
 		return problem.New(problem.CaseClosed, "the case is not rejected").WithAdvice("only the face of a rejected case can be added here")
-	case reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxBlockReason:
-		return problem.New(problem.BadValue, "a blocklist entry needs a reason of 1 to %d characters", maxBlockReason).WithField("note").
-			WithAdvice("write it in the note")
 	}
 	idem, err := v.stepKey("blocklist")
 	if err == nil {

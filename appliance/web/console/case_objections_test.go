@@ -28,7 +28,7 @@ func TestForgerReturns(t *testing.T) {
 	}
 	forged := verify("K-1")
 	carla, at := newUser(t, n, home, "Carla", access.Compliance), "/console/cases/"+state.CaseID(forged.Id)
-	carla.post(t, at+"/reopen", nil).want(t, 303)
+	carla.post(t, at+"/reopen", url.Values{"note": {"an appeal"}}).want(t, 303)
 	carla.post(t, at+"/claim", nil).want(t, 303)
 	carla.post(t, at+"/decide", url.Values{"outcome": {state.ReasonForged}}).want(t, 303)
 	again := verify("K-2")

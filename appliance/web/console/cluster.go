@@ -78,14 +78,8 @@ func problemViews(problems []membership.Problem, mayAcknowledge bool) (all []ui.
 }
 
 func (v *requestContext) acknowledgeAlarm() error {
-	if _, err := v.Health.Acknowledge(v.ctx(), v.who, watch.Kind(v.r.PostForm.Get("alarm"))); err != nil {
-		return err
-	}
-	page := "openCluster"
-	if !v.mayOpen(page) { // A tenant's administrator has the list only beside the go-live check.
-		page = "openGoLive"
-	}
-	return v.redirect(v.pages[page].Path, "done", "acknowledged")
+	_, err := v.Health.Acknowledge(v.ctx(), v.who, watch.Kind(v.typed("alarm")))
+	return v.back("acknowledged", err)
 }
 
 // clusterVerdict summarises whether the cluster works, and whether it would survive one more node failure.

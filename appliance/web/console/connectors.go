@@ -104,8 +104,5 @@ func (v *requestContext) dropConnectorSecret() error {
 	if !slices.ContainsFunc(p.Connectors, func(c ui.Connector) bool { return c.Name == name && strconv.Itoa(c.Secrets) == v.typed("secrets") }) {
 		return problem.New(problem.BadValue, "the connector's secrets have changed since the page was opened").WithAdvice("look at them again")
 	}
-	if err := v.Connectors.DropSecret(v.ctx(), v.who, name); err != nil {
-		return err
-	}
-	return v.redirect(connectorsPath, "done", "secret-dropped")
+	return v.back("secret-dropped", v.Connectors.DropSecret(v.ctx(), v.who, name))
 }

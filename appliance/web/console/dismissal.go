@@ -23,7 +23,7 @@ func (v *requestContext) findingViews(u *customers.Profile) (all []ui.CustomerFi
 		view.MayDismiss = mayDismiss && hasRole && f.Kind == string(standing.Fraud)
 		if f.Dismissal != nil {
 			view.ProposedBy = v.actorLabel(f.Dismissal.By)
-			view.Own = f.Dismissal.By == v.who.Client
+			view.Own = v.whyNotApprove(state.ProposedDismissal, opt.Value(f.Session)) != ""
 		}
 		all = append(all, view)
 	}

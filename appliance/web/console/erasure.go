@@ -15,8 +15,8 @@ import (
 )
 
 // erasureReasons returns the reasons for erasing a person, with the API's values.
-func erasureReasons(chosen string) []ui.Option {
-	return selectOption(chosen, ui.Option{Text: "Choose a reason"}, ui.Option{Value: "subject_request", Text: "Customer's erasure request"},
+func erasureReasons() []ui.Option {
+	return selectOption("", ui.Option{Text: "Choose a reason"}, ui.Option{Value: "subject_request", Text: "Customer's erasure request"},
 		ui.Option{Value: "retention", Text: "Retention period ended"}, ui.Option{Value: "error", Text: "Created in error"},
 		ui.Option{Value: "legal", Text: "Legal obligation"})
 }
@@ -32,7 +32,7 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	}
 	p := &ui.Erasure{ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Birth: ui.Day(u.Label.Birth), Purpose: v.who.Purpose,
 		Sessions: len(u.AllSessions), Linked: u.Linked, OpenCases: v.openCases(u), Held: u.Held,
-		Active: u.Person.Relationship == state.RelationshipActive, Reasons: erasureReasons(v.r.PostForm.Get("reason"))}
+		Active: u.Person.Relationship == state.RelationshipActive, Reasons: erasureReasons()}
 	p.TakesTwo = v.takesTwo()
 	if u.Periods != nil {
 		p.Kept = periodsText(u.Periods)
@@ -115,8 +115,6 @@ func (v *requestContext) eraseCustomer() error {
 func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	in := v.r.PostForm
 	switch {
-	case !slices.ContainsFunc(p.Reasons[1:], func(o ui.Option) bool { return o.Chosen }):
-		return problem.New(problem.BadValue, "choose a reason for the erasure").WithField("reason")
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give

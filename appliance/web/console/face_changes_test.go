@@ -48,7 +48,7 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 
 	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Revoke the approval")
 	at = "/console/cases/" + id.WithKind(id.Case, customer)
-	p.post(t, at+"/reopen", nil).want(t, 303)
+	p.post(t, at+"/reopen", url.Values{"note": {"a tip"}}).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "Opened by compliance")
 }
 

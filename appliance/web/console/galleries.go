@@ -48,10 +48,8 @@ func (v *requestContext) galleriesPage() (*ui.Galleries, error) {
 
 func (v *requestContext) rebuildGalleries() error {
 	in := api.RebuildRequest{Graph: new(v.r.PostForm.Get("graph") != "")}
-	if _, err := v.Faces.RebuildGallery(v.ctx(), v.who, in, v.idem); err != nil {
-		return err
-	}
-	return v.redirect("/console/galleries", "done", "rebuild")
+	_, err := v.Faces.RebuildGallery(v.ctx(), v.who, in, v.idem)
+	return v.back("rebuild", err)
 }
 
 func (v *requestContext) verifyGalleries() error {

@@ -29,6 +29,7 @@ var update = flag.Bool("update", false, "rewrite the pages in testdata/golden")
 // one second, so that lists have one order and charts one shape.
 type goldenNode struct {
 	*appliancetest.Node
+	home            *appliancetest.Tenant
 	staff, platform *person
 	ids             map[string]string // IDs by route parameter
 	name            string            // the specimen's, which follows the calendar
@@ -49,6 +50,7 @@ func newGoldenNode(t *testing.T) *goldenNode {
 	json := appliancetest.JSON
 	made := do(n.Home.Admin, "POST", "/v1/tenants", json(`{"organisation":"Golden Bank","name":"head office","test":"specimens"}`))
 	home := &appliancetest.Tenant{ID: made.Text(t, "tenant"), Admin: n.As(made.Text(t, "key"))}
+	n.home = home
 	n.ids["tenant"] = home.ID
 	staff := n.As(do(home.Admin, "POST", "/v1/clients", json(`{"name":"back office","roles":["operator","compliance"]}`)).Text(t, "key"))
 

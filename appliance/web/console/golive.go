@@ -86,8 +86,5 @@ func (v *requestContext) goLiveRow(item api.GoLiveItem) ui.GoLiveItem {
 }
 
 func (v *requestContext) setScreeningElsewhere() error {
-	if err := v.Screening.SetElsewhere(v.ctx(), v.who, v.r.PostForm.Get("enabled") == "true", v.idem); err != nil {
-		return err
-	}
-	return v.redirect(v.pages["openGoLive"].Path, "done", "counts")
+	return v.back("counts", v.Screening.SetElsewhere(v.ctx(), v.who, v.r.PostForm.Get("enabled") == "true", v.idem))
 }

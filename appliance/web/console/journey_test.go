@@ -215,7 +215,8 @@ func TestWithoutScript(t *testing.T) {
 func checkRetentionApproval(t *testing.T, p *person, home *appliancetest.Tenant) {
 	const path = "/console/retention"
 	home.Key(t, access.Operator).Create(t)
-	p.follow(t, path, url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}).has(t, "Another person must approve it", "pictures 2 years")
+	p.follow(t, path, url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}).
+		has(t, "Proposed.", "another person must approve it", "pictures 2 years")
 	p.post(t, path+"/withdraw", nil).want(t, 303)
 	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
 	page := p.get(t, path).want(t, 200).page

@@ -12,15 +12,9 @@ func (v *requestContext) listGateView() (ui.ListGate, error) {
 }
 
 func (v *requestContext) waiveLists() error {
-	if err := v.Screening.Waive(v.ctx(), v.who, v.idem); err != nil {
-		return err
-	}
-	return v.redirect("/console/lists", "done", "waived")
+	return v.back("waived", v.Screening.Waive(v.ctx(), v.who, v.idem))
 }
 
 func (v *requestContext) endListWaiver() error {
-	if err := v.Screening.EndWaiver(v.ctx(), v.who, v.idem); err != nil {
-		return err
-	}
-	return v.redirect("/console/lists", "done", "waiver-ended")
+	return v.back("waiver-ended", v.Screening.EndWaiver(v.ctx(), v.who, v.idem))
 }

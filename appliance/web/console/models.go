@@ -84,8 +84,9 @@ func (v *requestContext) modelProposalView(s *models.Status) *ui.ModelProposal {
 	if p == nil {
 		return nil
 	}
+	kind := map[bool]state.ProposalKind{true: state.ProposedModelPromotion, false: state.ProposedCanary}[p.Step == state.StepPromote]
 	return &ui.ModelProposal{Step: p.Step, Text: models.DescribeProposal(s.Models), By: s.ProposerName(v.Staff.Name), At: timeFromNs(p.AtNs),
-		Own: p.By.GetId() == v.who.Client, Percent: int64(p.Percent), BudgetMs: time.Duration(p.BudgetNs).Milliseconds()}
+		Own: p.By.GetId() == v.who.Client, WhyNot: v.whyNotApprove(kind, ""), Percent: int64(p.Percent), BudgetMs: time.Duration(p.BudgetNs).Milliseconds()}
 }
 
 // modelFiguresView returns a table of the figures, or none if no session has been counted.

@@ -42,7 +42,8 @@ func (r route) isPage() bool {
 
 // pageOf returns the page to which a form's action belongs: the nearest above it, with a few exceptions.
 func (c *Console) pageOf(action string) string {
-	r, _ := c.findRoute(action)
+	r, parameters := c.findRoute(action)
+	session := "/console/sessions/" + strings.Replace(parameters["case"], "cas_", "ses_", 1) // a decision by the rules has no case yet
 	elsewhere := map[string]string{
 		"takeCase":       "/console/queue",
 		"find":           "/console/sessions",
@@ -50,6 +51,8 @@ func (c *Console) pageOf(action string) string {
 		"waiveLists":     "/console/lists",
 		"endListWaiver":  "/console/lists",
 		"unseal":         "/console/cluster",
+		"reopenCase":     session,
+		"correctCase":    session,
 		"issueLink":      path.Dir(action) + "/progress",
 		"cancelSession":  path.Dir(action) + "/progress",
 		"detachSession":  path.Dir(action) + "/correct",

@@ -97,6 +97,7 @@ func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes
 	if w := s.Waiting; w != nil {
 		p.Waiting = &ui.PendingPolicy{Change: w.Change, Version: w.Number, By: v.actorLabel(w.By.GetId()),
 			At: timeFromNs(w.AtNs), Own: w.By.GetId() == v.who.Client, Changes: v.versionChanges(d.kind, w.Number)}
+		p.Waiting.WhyNot = v.whyNotApprove(map[string]state.ProposalKind{state.Rules: state.ProposedRules, state.Settings: state.ProposedSettings}[d.kind], "")
 	}
 	for _, one := range d.active.Earlier {
 		p.Earlier = append(p.Earlier, ui.PolicyVersion{Version: one.Number, By: v.actorLabel(one.By), At: one.At, Status: versionStatus(s, one.Number)})

@@ -84,7 +84,7 @@ func (v *requestContext) showAgain(p *problem.Problem) error {
 	if p.Kind != problem.BadValue || v.r.URL.RawQuery == "" {
 		return p
 	}
-	v.inputs = []*form.Input{{Action: v.r.URL.Path, Values: v.r.URL.Query(), Partial: true}}
+	v.inputs = []*form.Input{{Action: v.r.URL.Path, Values: v.r.URL.Query(), Partial: true, IsQuery: true}}
 	return v.showPage(v.r.URL.EscapedPath())
 }
 

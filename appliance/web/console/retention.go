@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -22,9 +21,6 @@ import (
 
 // maxHoldsShown limits the holds on the page. Few are relevant at a time, and the API lists them all.
 const maxHoldsShown = 200
-
-// maxReason is the length limit of a reason in characters, as in the API.
-const maxReason = 1000
 
 func periodViews(p *command.Periods) []ui.Period {
 	return []ui.Period{{Field: "pictures", Name: "Pictures", Months: int(p.Pictures), Least: 1},
@@ -72,7 +68,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	}
 	if r.Next != nil {
 		p.Proposal = &ui.Proposal{Text: periodsText(r.Next), By: v.actorLabel(r.ProposedBy.GetId()), At: timeFromNs(r.ProposedNs),
-			From: timeFromNs(r.FromNs), Own: r.ProposedBy.GetId() == v.who.Client, Periods: periodViews(r.Next)}
+			From: timeFromNs(r.FromNs), WhyNot: v.whyNotApprove(state.ProposedRetention, ""), Periods: periodViews(r.Next)}
 		if r.ApprovedBy != nil {
 			p.Proposal.Approved = v.actorLabel(r.ApprovedBy.Id)
 		}
@@ -189,9 +185,6 @@ func (v *requestContext) afterRetentionChange(r *command.Retention, err error) e
 func (v *requestContext) setHold() error {
 	in := v.r.PostForm
 	until, err := parseDay("until", in.Get("until"))
-	if reason := in.Get("reason"); err == nil && (strings.TrimSpace(reason) == "" || utf8.RuneCountInString(reason) > maxReason) {
-		err = problem.New(problem.BadValue, "give a reason of at most %d characters", maxReason).WithField("reason")
-	}
 	if err == nil {
 		_, err = v.Retention.PlaceHold(v.ctx(), v.who, strings.TrimSpace(in.Get("held")), in.Get("reason"), until)
 	}

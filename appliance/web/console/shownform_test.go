@@ -15,6 +15,7 @@ import (
 // shownForm is a POST form as a browser without scripts would send it with one of its buttons.
 type shownForm struct {
 	action, id  string
+	button      string // its name and value
 	isMultipart bool
 	values      url.Values              // with those of the button; a file is its content
 	controls    map[string][]*html.Node // that the user can change, by name
@@ -91,6 +92,7 @@ func readForm(f, button *html.Node, elements []*html.Node) *shownForm {
 	shown := &shownForm{
 		action:      cmp.Or(valueOf(button, "formaction"), valueOf(f, "action")),
 		id:          valueOf(f, "id"),
+		button:      valueOf(button, "name") + "=" + valueOf(button, "value"),
 		isMultipart: hasAttribute(f, "enctype"),
 		values:      url.Values{},
 		controls:    map[string][]*html.Node{},

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/id"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -38,7 +39,7 @@ func (v *requestContext) staffPage() (*ui.Staff, error) {
 			Logins:             u.Logins,
 			Disabled:           u.State == staff.IsDisabled,
 			DeletionProposed:   u.Deletion != nil,
-			MayApproveDeletion: u.Deletion != nil && u.Deletion.By.GetId() != v.who.Client,
+			MayApproveDeletion: u.Deletion != nil && v.whyNotApprove(state.ProposedUserDeletion, u.Id) == "",
 		})
 	}
 	if len(all) == usersPerPage {

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/trust"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -41,6 +42,7 @@ func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
 		by := w.Version.By.GetId()
 		p.Pending = &ui.TrustChange{Version: w.Version.Id, By: v.actorLabel(by), At: timeFromNs(w.Version.AtNs), Own: by == v.who.Client, Notes: w.Notes,
 			Items: append(trustItems("To remove", w.Removed), trustItems("To add", w.Added)...)}
+		p.Pending.WhyNot = v.whyNotApprove(state.ProposedTrust, "")
 		for _, c := range w.Countries {
 			p.Pending.Countries = append(p.Pending.Countries, ui.TrustCountry{Code: c.Country, Added: len(c.Added), Removed: len(c.Removed), After: c.After,
 				CSCAs: append(cscaItems("To remove", c.Removed...), cscaItems("To add", c.Added...)...)})
@@ -105,8 +107,6 @@ func (v *requestContext) proposeTrust(change trust.Change) error {
 
 func (v *requestContext) approveTrust() error {
 	approve := v.r.PostForm.Get("approve") == "yes"
-	if _, err := v.Trust.Resolve(v.ctx(), v.who, v.r.PostForm.Get("version"), approve, v.idem); err != nil {
-		return err
-	}
-	return v.redirect(trustPath, "done", map[bool]string{true: "trust-approved", false: "dropped"}[approve])
+	_, err := v.Trust.Resolve(v.ctx(), v.who, v.typed("version"), approve, v.idem)
+	return v.back(map[bool]string{true: "trust-approved", false: "dropped"}[approve], err)
 }

@@ -11,7 +11,6 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/engine/picture"
-	"gatehouse/ui"
 	"gatehouse/ui/form"
 )
 
@@ -94,8 +93,4 @@ func (u *upload) err() error {
 		return u.failed
 	}
 	return problem.New(problem.BadValue, "nothing was stored").WithAdvice("correct the marked fields")
-}
-
-func anyChosen(all []ui.Option) bool {
-	return slices.ContainsFunc(all, func(o ui.Option) bool { return o.Chosen && o.Value != "" })
 }

@@ -163,7 +163,7 @@ func TestOtherTenant(t *testing.T) {
 	have["list"], have["version"] = l.Name, l.Waiting.ID
 	createDuplicates(t, home, 1)
 	have["case"] = home.Key(t, access.Reviewer).Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")
-	have["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
+	have["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
 	other := n.Tenant(t)
 	stranger := other.Key(t, access.Roles()[1:]...)
 	tried := 0

@@ -1,18 +1,14 @@
 package rest
 
 import (
-	"strings"
 	"unicode/utf8"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
-	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 )
-
-// maxReason is the length limit of the reason for a blocklist entry or a hold, in characters.
-const maxReason = 1000
 
 func (s *Server) addBlocked(r *request) (*api.BlocklistEntry, error) {
 	release, err := s.acquireSlot(r.who, r.Request)
@@ -21,7 +17,7 @@ func (s *Server) addBlocked(r *request) (*api.BlocklistEntry, error) {
 	}
 	defer release()
 	limitBody(r.w, r.Request, int64(picture.DefaultLimits().Bytes)+FormOverhead)
-	in, err := readFields(r.Request, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "reason": maxReason * utf8.UTFMax})
+	in, err := readFields(r.Request, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "reason": records.MaxReason * utf8.UTFMax})
 	if err != nil {
 		return nil, err
 	}
@@ -29,14 +25,10 @@ func (s *Server) addBlocked(r *request) (*api.BlocklistEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	reason := string(in["reason"])
-	if strings.TrimSpace(reason) == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason {
-		return nil, problem.New(problem.BadValue, "reason must have 1 to %d characters", maxReason).WithField("reason")
-	}
 	if err := r.checkKeyOf(in["face"], in["session"], in["reason"]); err != nil {
 		return nil, err
 	}
-	row, err := s.Faces.Block(r.ctx, r.who, from, reason, r.idem)
+	row, err := s.Faces.Block(r.ctx, r.who, from, string(in["reason"]), r.idem)
 	if err != nil {
 		return nil, err
 	}
@@ -87,9 +79,6 @@ func (s *Server) getBlocked(r *request, entry string) (*api.BlocklistEntry, erro
 }
 
 func (s *Server) removeBlocked(r *request, entry string, params api.RemoveBlockedParams) (*api.BlocklistRemoval, error) {
-	if err := checkErasureReason(params.Reason); err != nil {
-		return nil, err
-	}
 	gone, err := s.Faces.Unblock(r.ctx, r.who, entry, string(params.Reason))
 	if err != nil {
 		return nil, err

@@ -187,7 +187,7 @@ func TestExamples(t *testing.T) {
 	send(second, "setRetention", nil).Want(t, 200)
 	send(staff, "approveRetention", nil).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
-	clerk := admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["operator"]}`)).Want(t, 201).Text(t, "id")
+	clerk := admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["operator"]}`)).Want(t, 201).Text(t, "id")
 	send(admin, "setUserBranch", map[string]string{"user": clerk}).Want(t, 200)
 	limited := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"limited","roles":["operator"]}`)).Want(t, 201).Text(t, "client.id")
 	send(admin, "setClientLimits", map[string]string{"client": limited}).Want(t, 200)

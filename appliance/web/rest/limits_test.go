@@ -132,7 +132,7 @@ func TestMinimumVersionIsRetired(t *testing.T) {
 func TestLastTenantAdminStays(t *testing.T) {
 	t.Parallel()
 	bank := appliancetest.NodeOf(t).Tenant(t)
-	bank.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["tenant_admin"]}`)).Want(t, 201) // who may never accept
+	bank.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["tenant_admin"]}`)).Want(t, 201) // who may never accept
 	a := bank.Admin.Do(t, "DELETE", "/v1/clients/"+bank.Admin.ID, nil).Want(t, 409)
 	assert.Contains(t, a.Text(t, "detail"), "tenant_admin")
 	bank.NewKey(t, access.TenantAdmin)

@@ -131,7 +131,7 @@ func TestSecurityReport(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	other := n.Tenant(t)
-	other.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201)
+	other.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["reviewer"]}`)).Want(t, 201)
 	other.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{
 		"document": `{format: 1, minimum_age: 21, webhooks: [{url: "https://localhost/hook/token-4711"}]}`})).Want(t, 200)
 	for of, not := range map[*appliancetest.Tenant]*appliancetest.Tenant{n.Home: other, other: n.Home} {

@@ -5,9 +5,7 @@ import (
 	"mime"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -141,9 +139,6 @@ func (s *Server) getHold(r *request, object string) (*api.Hold, error) {
 }
 
 func (s *Server) setHold(r *request, object string, in api.HoldRequest) (*api.Hold, error) {
-	if strings.TrimSpace(in.Reason) == "" || utf8.RuneCountInString(in.Reason) > maxReason {
-		return nil, problem.New(problem.BadValue, "reason must have 1 to %d characters", maxReason).WithField("reason")
-	}
 	until, err := s.endOfHold(r, in)
 	if err != nil {
 		return nil, err

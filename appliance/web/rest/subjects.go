@@ -5,7 +5,6 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/audit"
 	"gatehouse/store/state"
@@ -46,10 +45,6 @@ const lostFinding = "a confirmed finding was erased too, and no longer holds who
 	"if the face must stay known and is not on the blocklist yet, add a picture of it there"
 
 func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectParams) (*api.Erasure, error) {
-	if err := checkErasureReason(params.Reason); err != nil {
-		return nil, err
-	}
-
 	others, searched := s.Subjects.OtherRecords(r.ctx, r.who, id) // first, because it takes the person's face
 	u, removed, err := s.Subjects.Erase(r.ctx, r.who, id, string(params.Reason))
 	if err != nil {
@@ -111,13 +106,6 @@ func erasureNodes(k *customers.Certificate, all []audit.NodeErasure) []api.Erasu
 		out = append(out, api.ErasureNode{Node: n.Node, Name: opt.Of(k.Names[n.Node]), At: opt.Of(n.At)})
 	}
 	return out
-}
-
-func checkErasureReason(r api.ErasureReason) error {
-	if !r.Valid() {
-		return problem.New(problem.BadValue, "reason must be subject_request, retention, error or legal").WithField("reason")
-	}
-	return nil
 }
 
 func (s *Server) searchSubjects(r *request, in api.SubjectQuery) (*api.SubjectMatches, error) {

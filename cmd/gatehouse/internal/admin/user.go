@@ -16,6 +16,7 @@ func UserCommands() []cli.Command {
 	return append([]cli.Command{{
 		Name: "user invite", Args: "--role ROLE [--role ROLE…] [--name NAME]", Online: true, Summary: "invite a person to sign in to the console",
 		Manual: `
+Needs --name or --login.
 Prints a link that works once, within 24 hours. Send it to the person, who opens it in a
 browser and chooses how to sign in: with a password and an authenticator app, or with a
 passkey.

@@ -226,10 +226,10 @@ Example:
 Returns the session to review and the case to its queue. For a session that the rules
 have decided, give its id with cas_ in place of ses_. Only compliance can reopen a
 case that compliance decided. Reopening an approval casts doubt on it; for a misread
-name, use 'case correct'.
+name, use 'case correct'. Both need a note that says why.
 
 Example:
-  gatehouse case reopen cas_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+  gatehouse case reopen cas_06c2t0e6o1qk5f3b2a1s9d8f7g --note-file why.txt`,
 		Flags:      func(fs *flag.FlagSet) { defineNote(fs, &o.note) },
 		Idempotent: true, Run: o.runReopen,
 	}, {
