@@ -14,6 +14,7 @@ type Audit struct {
 	Total, Size                     int64
 	Root                            string // root of the tree that the events were verified against
 	Next                            string // link to earlier events, if any
+	MayRelease                      bool   // the user may release a sample of customer files
 	MayExport                       bool
 }
 

@@ -76,6 +76,8 @@ type Case struct {
 	FirstApprover   string // who has given the first of two approvals
 	MustEscalate    bool   // only compliance can approve, and the user is not from it
 	Unjudged        bool   // an alert is open, so no approval is offered
+	StaysRejected   bool   // a list has reopened a rejected session, which no answer about the list approves
+	Wanted          *Wanted
 	Cleared         bool   // the alerts are false positives, which answers the question about the lists
 	Sanctioned      bool   // a true sanctions match forbids the approval
 	NeedsDiligence  bool   // an approval accepts a true match

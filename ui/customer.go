@@ -12,10 +12,19 @@ type Search struct {
 	Names bool   // the user may search by name, and sees names
 	Found *Found // nil unless the page shows the result of a search by name
 	SessionFilter
+	Waiting  bool   // the page has only the sessions that wait for staff
 	MayStart bool   // the user may start a verification
 	Export   string // link to the export with these filters, if the user may export
 	Sessions []SessionRow
 	Next     string // link to earlier sessions, if any
+}
+
+// Title returns the page's heading.
+func (p *Search) Title() string {
+	if p.Waiting {
+		return "Waiting for you"
+	}
+	return "Customers"
 }
 
 func (*Search) template() string { return "search" }
@@ -58,6 +67,7 @@ type SessionRow struct {
 	Purpose         string // access purpose; empty if none is needed
 	Reasons         []string
 	Monitoring      bool // it is a monitoring record
+	NeedsTeller     bool // it waits for what the user can do at the counter
 }
 
 // Status is a state, with the colour and icon that go with its text.

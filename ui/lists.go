@@ -51,7 +51,6 @@ type ListUndo struct {
 	By      string
 	At      time.Time
 	Expires time.Time
-	Own     bool // the user proposed it
 }
 
 // ListVersion is one import.
@@ -70,6 +69,8 @@ type ListVersion struct {
 type ListDetail struct {
 	List
 	MayChange          bool
+	WhyNotActivate     string // empty if the user can be the second person, or none is needed
+	WhyNotUndo         string
 	MayBrowse, MayEdit bool // its entries
 	HasBefore          bool // an undo would reactivate a version
 	Changes            []ListChange

@@ -32,8 +32,15 @@ type QueuedCase struct {
 	Late                bool
 	Owner               string // who has decided or claimed it, or else its assignee
 	Claimed             bool
+	Wanted              *Wanted
 	Outcome             Badge // of a decided case
 	DecidedAt           time.Time
+}
+
+// Wanted holds the pictures that a case waits for, and the time at which it returns to its queue without them.
+type Wanted struct {
+	Pictures []string
+	Until    time.Time
 }
 
 // Badge is a short label. Tone and Icon name a class of the style sheet and a symbol.

@@ -4,17 +4,16 @@ import "time"
 
 // FileField is the form field for one evidence slot.
 type FileField struct {
-	Name               string
-	Label, Icon, Hint  string
-	Required, Multiple bool
-	Camera             string // the fields with the same value start with the same camera; empty if the file is no photo
-	Retake             string // why the previous file was refused, if it was
-	TriesLeft          int
+	Name              string
+	Label, Icon, Hint string
+	Required          bool
+	HasArrived        bool   // a file would replace the session's
+	Retake            string // why the previous file was refused, if it was
+	TriesLeft         int
 }
 
 // ConsentForm holds the fields with which staff record a consent.
 type ConsentForm struct {
-	Channels   []Option
 	Versions   []ConsentVersion
 	TakesOther bool // a version that is not among them can be typed
 }
@@ -28,16 +27,22 @@ type ConsentVersion struct {
 // ConsentText is a consent text in one language.
 type ConsentText struct{ Language, Text string }
 
+// CounterForm holds the fields with which staff verify a customer who is with them, in a new session or an open one.
+type CounterForm struct {
+	Consent   *ConsentForm // nil if the customer has consented
+	Files     []FileField
+	Formats   string
+	TakesChip bool
+	MayAttend bool // the user can state that the customer is with them
+	MayWaive  bool // unusable pictures can be left to a reviewer
+}
+
 // NewVerification is the form with which staff upload a customer's pictures, or send the customer a link.
 type NewVerification struct {
 	Kind  SessionKind
 	Kinds []Option
-	ConsentForm
-	Lives     []Option // how long a link may be valid; if set, the form sends a link in place of files
-	Files     []FileField
-	Chip      FileField
-	MayAttend bool
-	Formats   string
+	CounterForm
+	Lives []Option // how long a link may be valid; if set, the form sends a link in place of files
 }
 
 func (*NewVerification) template() string { return "verification" }
@@ -49,18 +54,14 @@ type Progress struct {
 	Name, Reference      string
 	Status               Status
 	Text                 string // what the status means, and what to do
-	Waiting, Collecting  bool
+	Waiting              bool
+	IsLive               bool // the status can still change
 	Reasons              []Reason
 	NotScreened          string
 	Case                 string // empty unless there is one that the user may open
 	MayUpload, MayCancel bool
-	Files                []FileField // those that the session waits for
-	Formats              string
 	Expires              time.Time
-	Seen                 string       // the revision of the evidence that the form was made for
-	MayAttend            bool         // the user can state that the customer is with them
-	Consent              *ConsentForm // set if the customer has not consented yet
-	MayWaive             bool         // unusable pictures can be left to a reviewer
+	Counter              *CounterForm
 	Capture              *Capture
 	Lives                []Option // how long a new link may be valid; empty unless the user may issue one
 	HadLink              bool
@@ -68,14 +69,14 @@ type Progress struct {
 
 // Capture is the progress of a customer who was sent a link.
 type Capture struct {
-	Steps        []CaptureStep
-	Active       bool // the customer's browser can still go on
-	AsksForStaff bool
-	Asked        time.Time
-	URL          string // empty unless the link can be used, and the user may see it
-	Code         string // the URL's QR code, as an SVG path
-	Size         int
-	Expires      time.Time
+	Steps   []CaptureStep
+	Active  bool // the customer's browser can still go on
+	Title   string
+	Since   time.Time // when the customer stopped; zero if they have not
+	URL     string    // empty unless the link can be used, and the user may see it
+	Code    string    // the URL's QR code, as an SVG path
+	Size    int
+	Expires time.Time
 }
 
 // CaptureStep is one step of a customer.

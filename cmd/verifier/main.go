@@ -6,12 +6,14 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"syscall/js"
 
 	"gatehouse/appliance/ops/auditlog/auditor"
+	"gatehouse/store/audit/bundle"
 )
 
 // version is set by the linker.
@@ -57,6 +59,9 @@ func verify(request, read, progress js.Value) (map[string]any, error) {
 	} else if outcome.Evidence != nil {
 		files["evidence"], err = outcome.Evidence.Encode()
 	}
+	if err == nil && files["state"] != nil {
+		err = addNewKey(files)
+	}
 	if err == nil {
 		files["verdict"], err = json.MarshalIndent(outcome, "", "  ")
 	}
@@ -67,6 +72,19 @@ func verify(request, read, progress js.Value) (map[string]any, error) {
 		clear(folder)
 	}
 	return map[string]any{"kind": "outcome", "explained": string(explained), "files": toArrays(files), "evidence": map[string]any(folder)}, nil
+}
+
+// addNewKey adds a key pair, with which the auditor can go on to ask for a sample.
+func addNewKey(files map[string][]byte) error {
+	secret, err := bundle.NewSecret(rand.Reader)
+	if err != nil {
+		return err
+	}
+
+	text, err := secret.Text()
+	files["secret"] = []byte(text + "\n")
+	files["recipient"] = []byte(secret.Recipient().String() + "\n")
+	return err
 }
 
 // toArrays copies the files that are not empty to JavaScript.

@@ -130,6 +130,7 @@ type Links struct {
 	// The remaining URLs take a POST of a form, and redirect.
 	Start   string // with "lang"
 	Consent string // with "agree" and "version"
+	Decline string
 	Upload  string // this step's picture, as the file "file" of a multipart form
 	Skip    string // continues without this step: the document has no back, or the challenge is impossible
 	Submit  string

@@ -54,7 +54,7 @@ addEventListener("submit", async (e) => {
 });
 
 let touched = performance.now();
-for (const act of ["keydown", "pointerdown"]) addEventListener(act, () => (touched = performance.now()));
+for (const act of ["keydown", "pointerdown", "click"]) addEventListener(act, () => (touched = performance.now()));
 
 /** Who has left must be signed out in the end: a page is kept fresh for these minutes. */
 const attended = 5 * 60_000;
@@ -80,8 +80,23 @@ setInterval(async () => {
   }
 }, 1000);
 
+/** A page that has missed its refreshes for this long says so. */
+const stale: number = 30_000;
+
+/** Says that the page is no longer current. Any key or click resumes an idle page, and the button also one that is in use. */
+function sayStopped(): void {
+  if (document.body.classList.contains("stopped")) return;
+  document.body.classList.add("stopped");
+  say("This page has stopped updating, and may be out of date.");
+  const resume = Object.assign(document.createElement("button"), { className: "button compact", id: "resume", textContent: "Resume" });
+  resume.onclick = (): void => location.reload();
+  document.getElementById("status")?.append(resume);
+}
+
 setInterval(async () => {
   const live = document.getElementById("live"), now = performance.now();
+  const isPaused: boolean = now - touched > attended || (!!live?.querySelector(inUse) && now - looked > stale);
+  if (live && isPaused) sayStopped();
   if (!live || live.querySelector(inUse) || document.hidden || now - touched > attended || now - looked < 1000 * Number(live.dataset.every)) return;
   looked = now;
   const buttons = document.querySelectorAll<HTMLButtonElement>("main button");
@@ -89,12 +104,16 @@ setInterval(async () => {
     const x = await load(location.href, undefined, true);
     if (!live.isConnected || live.querySelector(inUse)) return;
     const fresh = x.response.getElementById("live");
-    if (!fresh) return location.reload(); // another page by now
+    if (!fresh || fresh.dataset.shows !== live.dataset.shows) return location.reload(); // another page by now
+    const seen: string | undefined = x.response.querySelector("[name=seen]")?.value; // the user sees the new state from now on
+    if (seen) for (const field of document.querySelectorAll<HTMLInputElement>("[name=seen]")) field.value = seen;
     const at = document.activeElement?.id;
     live.replaceWith(document.adoptNode(fresh));
     if (at) document.getElementById(at)?.focus();
     begin();
-    if (document.body.classList.replace("lost", "found")) say("");
+    if (document.body.matches(".lost, .stopped")) say("");
+    document.body.classList.replace("lost", "found");
+    document.body.classList.remove("stopped");
     for (const b of buttons) b.disabled = false;
   } catch (x) {
     if ((x as XMLHttpRequest).status === 401) return location.reload();

@@ -11,6 +11,35 @@
     return element;
   }
 
+  // ui/verifier/script/sample.ts
+  var form = byId("ask", HTMLFormElement);
+  var value = (name) => String(new FormData(form).get(name));
+  function offer(id, content) {
+    const link = byId(id, HTMLAnchorElement);
+    URL.revokeObjectURL(link.href);
+    link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
+  }
+  function newNonce() {
+    return Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, "0")).join("");
+  }
+  function offerSample({ origin, to, root }, files) {
+    const { secret, recipient } = files;
+    byId("asking", HTMLElement).hidden = !secret || !recipient;
+    if (!secret || !recipient) return;
+    const saves = byId("asked", HTMLElement);
+    saves.hidden = true;
+    form.oninput = () => void (saves.hidden = true);
+    form.onsubmit = (event) => {
+      event.preventDefault();
+      const chosen = ["first_day", "last_day", "outcome", "customers"].map((name) => `${name} ${value(name)}`);
+      offer("save-request", [`log ${origin}`, `events ${to}`, `root ${root}`, ...chosen, `nonce ${newNonce()}`, ""].join("\n"));
+      offer("save-recipient", recipient);
+      offer("save-secret", secret);
+      saves.hidden = false;
+      byId("save-request", HTMLAnchorElement).focus();
+    };
+  }
+
   // ui/verifier/script/outcome.ts
   var part = (id) => byId(id, HTMLElement);
   function clearOutcome() {
@@ -21,8 +50,8 @@
   function showOutcome(outcome, request) {
     const { headline, facts, verdict } = JSON.parse(outcome.explained);
     part("headline").textContent = headline;
-    for (const { name, value } of [{ name: "file", value: request.bundle.name }, ...facts]) {
-      part("facts").append(create("dt", name), create("dd", create("bdi", value)));
+    for (const { name, value: value2 } of [{ name: "file", value: request.bundle.name }, ...facts]) {
+      part("facts").append(create("dt", name), create("dd", create("bdi", value2)));
     }
     if (verdict.good) {
       addClaims("What this proves", verdict.proved ?? []);
@@ -35,6 +64,7 @@
       if (!outcome.files.sample) part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
     }
     addDownloads(outcome.files, request);
+    offerSample(verdict, outcome.files);
     if (outcome.files.report) addReport(outcome.files.report, {});
     if (outcome.files.sample) addReport(outcome.files.sample, outcome.evidence);
     part("outcome").className = verdict.good ? "good" : "bad";
@@ -118,7 +148,7 @@
 
   // ui/verifier/script/page.ts
   var input = (id) => byId(id, HTMLInputElement);
-  var form = byId("form", HTMLFormElement);
+  var form2 = byId("form", HTMLFormElement);
   var fields = byId("fields", HTMLFieldSetElement);
   var verifyButton = byId("verify", HTMLButtonElement);
   var cancelButton = byId("cancel", HTMLButtonElement);
@@ -147,7 +177,7 @@
     clearOutcome();
     problem.hidden = true;
     status.textContent = "";
-    for (const wrong of form.querySelectorAll("[aria-invalid]")) wrong.removeAttribute("aria-invalid");
+    for (const wrong of form2.querySelectorAll("[aria-invalid]")) wrong.removeAttribute("aria-invalid");
   }
   function showFailure({ message, field }) {
     problem.hidden = false;
@@ -199,10 +229,10 @@
       if (file && !fields.disabled) choose(file);
     };
   }
-  form.querySelectorAll("button.remove").forEach(enableDrop);
+  form2.querySelectorAll("button.remove").forEach(enableDrop);
   for (const type of ["dragover", "drop"]) addEventListener(type, (event) => event.preventDefault());
-  form.addEventListener("input", clear);
-  form.addEventListener("submit", (event) => {
+  form2.addEventListener("input", clear);
+  form2.addEventListener("submit", (event) => {
     event.preventDefault();
     if (!fields.disabled) void verify();
   });

@@ -51,7 +51,7 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.EvidenceMissing, "the session lacks a usable picture")
 	case state.NoFaceOnFile:
 		return problem.New(problem.NoFaceOnFile, "the customer cannot be re-authenticated at present").
-			WithAdvice("refer to the back office")
+			WithAdvice("refer to the back office").WithCause(RefusalError{r})
 	case state.ConsentWithdrawn:
 		return problem.New(problem.NoFaceOnFile, "the customer has withdrawn their consent, so the face on file cannot be used").
 			WithAdvice("verify the customer again, with a new consent")

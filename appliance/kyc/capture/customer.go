@@ -37,6 +37,16 @@ func (s *Service) Consent(ctx context.Context, c Caller, language, version, chan
 	return s.change(ctx, c, &command.ChangeTicket{Consent: consent}, e)
 }
 
+// Decline records that the customer does not consent, so that staff can offer another way. The customer can still change their
+// mind. A cluster whose upgrade is not finalised records nothing.
+func (s *Service) Decline(ctx context.Context, c Caller) error {
+	isRecorded, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.HasSafeDefaults(), nil })
+	if err != nil || !isRecorded {
+		return err
+	}
+	return s.choose(ctx, c, &command.ChangeTicket{Decline: true}, audit.ConsentDecline)
+}
+
 // Put stores a picture, or the document's chip, in the caller's session. View then says whether it must be taken again.
 // Sending the same picture twice uses one try.
 func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {

@@ -18,6 +18,10 @@ func (s *Service) annotate(cases ...*Case) error {
 		}
 		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
 		c.AlertsOf = row.AlertsOf
+		if state.AwaitsPicture(row) {
+			c.Wanted = slices.DeleteFunc(slices.Clone(records.SortedEvidence(row.Evidence)), func(e *command.Evidence) bool { return e.Refused == "" })
+			c.WaitsUntilNs = row.ExpiresNs
+		}
 		c.Replaced = state.Pictures(append(records.SetAsideEvidence(row), c.Earlier...))
 		c.DecidedBy, err = state.Read(s.store.State, func(v *state.View) ([]*command.Step, error) { return v.DecidingVotes(c.Case) })
 		if err != nil {

@@ -61,6 +61,9 @@ type Case struct {
 	Before    []*records.Decision
 	CreatedBy string // who started the session
 	Branch    string // under which the session is counted
+	// Wanted holds the pictures that a waiting case still lacks, with the reasons. It returns to its queue at WaitsUntilNs.
+	Wanted       []*command.Evidence
+	WaitsUntilNs int64
 	// Replaced holds the pictures that were set aside, and those from before a reviewer's retake.
 	Replaced []*command.Evidence
 	// Remarks holds the notes without a decision. Only Get sets it.

@@ -156,6 +156,10 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 			return nil, problem.New(problem.CaseClosed, "the applicant, or customer %s whom they would be joined to, has an open screening alert",
 				p.SameAs).WithAdvice("compliance must judge that alert first")
 		}
+		if refused, ok := errors.AsType[proposal.RefusalError](err); ok && refused.Refusal == state.NoFaceOnFile {
+			return nil, problem.New(problem.NoFaceOnFile, "the customer is not clear at present, or the face on file is no longer the one compared").
+				WithAdvice("settle the customer's other cases and findings first, or reject this re-authentication as not established").WithCause(err)
+		}
 		if err == nil {
 			s.standing.FollowUp(ctx, c.Tenant, row.Subject)
 			if row.State != state.CaseDecided { // not a replay

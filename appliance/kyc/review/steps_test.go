@@ -1,6 +1,7 @@
 package review_test
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -137,4 +138,16 @@ func TestAppealTakesFourEyes(t *testing.T) {
 	s = b.Get(b.Officer, s)
 	assert.Equal(t, state.Approved, s.State, "state after two approvals")
 	assert.Equal(t, state.Rejected, s.Decision.Outcome, "outcome of the rules after the appeal")
+}
+
+func TestReviewerLearnsWhyAReauthenticationCannotBeApproved(t *testing.T) {
+	b := banktest.New(t)
+	customer := b.Onboard("K-1", emeka)
+	doubtful := b.Reauthenticate("K-1", emeka.Selfie())
+	b.Reopen(doubtful)
+	b.Reopen(customer)
+
+	refusal, ok := errors.AsType[*problem.Problem](b.Vote(b.Officer, doubtful, state.Approved, "same_person"))
+	require.True(t, ok, "the approval must be refused")
+	assert.Contains(t, refusal.Next, "settle the customer's other cases", "advice for %s", refusal.Detail)
 }

@@ -26,6 +26,7 @@ const (
 	Unassigned View = "unassigned"
 	Overdue    View = "overdue"
 	SecondVote View = "second"  // waits for a second person
+	Waiting    View = "waiting" // for a picture, and so in no other view
 	Decided    View = "decided" // the latest state.MaxDecided, which are in no other view
 )
 
@@ -92,7 +93,7 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 	if _, err := allowedQueues(c, f.Queue); err != nil {
 		return nil, err
 	}
-	if !slices.Contains([]View{AllOpen, Mine, Unassigned, Overdue, SecondVote, Decided}, f.View) ||
+	if !slices.Contains([]View{AllOpen, Mine, Unassigned, Overdue, SecondVote, Waiting, Decided}, f.View) ||
 		!slices.Contains([]string{"", ByDeadline, ByAge}, f.Order) {
 		return nil, problem.New(problem.BadValue, "there is no such view or order of the queue").WithAdvice("open the queue from the menu")
 	}
@@ -107,11 +108,13 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 	}
 	err = s.store.State.View(func(v *state.View) error {
 		w.Branches = v.CountedBranches(c.Tenant)
-		if f.View != Decided {
-			return nil
-		}
-		if err := w.addDecided(v, c, queues, &f); err != nil {
+		if err := w.addWaiting(v, c, queues, &f); err != nil {
 			return err
+		}
+		if f.View == Decided {
+			if err := w.addDecided(v, c, queues, &f); err != nil {
+				return err
+			}
 		}
 		return w.keepBranch(v, f.Branch, 0)
 	})
@@ -188,6 +191,25 @@ func (w *Worklist) trim(f *Filter) {
 	slices.SortFunc(w.Cases, f.compare)
 	w.trimmed += len(w.Cases) - offset - f.Limit
 	w.Cases = slices.Delete(w.Cases, offset+f.Limit, len(w.Cases))
+}
+
+// addWaiting counts the cases of the queues that wait for a picture, and keeps those that match f.
+func (w *Worklist) addWaiting(v *state.View, c access.Caller, queues []string, f *Filter) error {
+	for _, queue := range queues {
+		rows, err := v.WaitingCases(c.Tenant, queue, "")
+		if err != nil {
+			return err
+		}
+
+		w.Counts[Waiting] += len(rows)
+		if f.View != Waiting {
+			continue
+		}
+		for _, row := range rows {
+			w.offer(redact(row, v.Time()), true, f)
+		}
+	}
+	return nil
 }
 
 // addDecided keeps the latest decided cases of the queues that match f, the latest first.

@@ -40,7 +40,7 @@ func sendForm(t *testing.T, b *banktest.Bank, s *session.Session, pictures ...ba
 	for _, p := range pictures {
 		files = append(files, session.File{Slot: p.Slot, Data: b.File(p)})
 	}
-	require.NoError(t, b.Sessions.Complete(t.Context(), b.Operator, s.Id, files), "sending the form")
+	require.NoError(t, b.Sessions.Complete(t.Context(), b.Operator, s.Id, session.Handover{Files: files}, nil), "sending the form")
 	b.Work(s)
 	return b.Get(b.Officer, s)
 }

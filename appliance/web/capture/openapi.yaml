@@ -55,6 +55,9 @@ paths:
           application/json:
             schema: {type: object, required: [agree, version], properties: {agree: {type: boolean}, version: {type: string}}}
       responses: *state
+  /capture/session/{session}/decline:
+    parameters: *session
+    post: {operationId: decline, summary: "Tell the bank's staff that the customer does not agree. The step stays `consent`", responses: *state}
   /capture/session/{session}/evidence/{slot}:
     parameters:
       - $ref: "#/components/parameters/Session"

@@ -59,6 +59,7 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 		}
 	case tickets.StepConsent:
 		consent := p.Branding.Consent
+		page.Links.Decline = at + "/decline"
 		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: consent.Text, Language: consent.Language, Version: consent.Version}
 	default:
 		v.describeCapture(page, p, earlier)

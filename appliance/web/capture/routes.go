@@ -34,6 +34,7 @@ func routes() []route {
 		{"GET " + session, token, (*visit).show},
 		{"GET " + session + "/logo", token, (*visit).sendSessionLogo},
 		{"POST " + session + "/consent", token, (*visit).consent},
+		{"POST " + session + "/decline", token, (*visit).decline},
 		{"POST " + session + "/evidence/{slot}", room, (*visit).putPicture},
 		{"PUT " + session + "/evidence/{slot}", room, (*visit).putPicture},
 		{"POST " + session + "/preview", room, (*visit).preview},

@@ -59,6 +59,14 @@ func (v *visit) consent() error {
 	return v.nextUnless(v.Tickets.Consent(v.r.Context(), v.caller, v.language(), f.Version, channel))
 }
 
+func (v *visit) decline() error {
+	if err := v.Tickets.Decline(v.r.Context(), v.caller); err != nil || v.wantsJSON() {
+		return v.nextUnless(err)
+	}
+	v.redirect(v.sessionPath(v.caller.Session) + "?show=" + string(ui.Declined))
+	return nil
+}
+
 func (v *visit) skipBack() error { return v.nextUnless(v.Tickets.SkipBack(v.r.Context(), v.caller)) }
 
 func (v *visit) submit() error { return v.nextUnless(v.Tickets.Submit(v.r.Context(), v.caller)) }

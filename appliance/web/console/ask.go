@@ -35,6 +35,7 @@ func questions() map[string]warning {
 		"liftHold":         {"Lift this hold?", "The record can then be erased, and is deleted when its retention period is over.", "Lift the hold", ""},
 
 		"undoList":      {"Undo this version?", "Customers are no longer compared with the entries that it has added.", "Undo the version", ""},
+		"discardList":   {"Discard this version?", "Its files and changes are deleted. The active version stays." + final, "Discard the version", ""},
 		"removeList":    {"Remove this list?", "Its imported files are deleted." + final, "Remove the list", ""},
 		"changeEntry":   {"Remove this entry?", "It leaves the list once the pending version is activated.", "Remove the entry", "remove=yes"},
 		"endListWaiver": {"End the waiver?", "No new customer is approved until the sanctions list is current.", "End the waiver", ""},

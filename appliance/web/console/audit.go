@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
@@ -22,6 +24,7 @@ func (v *requestContext) showAudit() error {
 	in := v.r.URL.Query()
 	p := &ui.Audit{Session: in.Get("session"), Subject: in.Get("subject"), Object: in.Get("object"),
 		Actor: strings.TrimSpace(in.Get("actor")), After: in.Get("after"), Before: in.Get("before"), Log: in.Get("log"), MayExport: v.mayOpen("exportLog")}
+	p.MayRelease = v.who.HasRole(access.Compliance) && p.Log == ""
 	p.Actions = []ui.Option{{Text: "Any"}}
 	for _, a := range audit.Actions() {
 		group, _, _ := strings.Cut(string(a), ".") // keeps related actions together, and lets the keyboard find them
@@ -168,15 +171,33 @@ func (v *requestContext) sendText(name string, b []byte) error {
 	return v.send(http.StatusOK, "text/plain; charset=utf-8", b)
 }
 
+// exportAudit downloads a bundle, or the sample that an auditor has asked for.
 func (v *requestContext) exportAudit() error {
-	in := v.r.PostForm
-	log, err := v.selectLog(in.Get("log"))
+	log, err := v.selectLog(v.typed("log"))
 	if err != nil {
 		return err
 	}
-	want := auditlog.Range{Nonce: in.Get("nonce"), Names: in.Has("names")}
-	if want.After, want.Before, err = parseDays(in.Get("after"), in.Get("before")); err != nil {
+	after, before, err := parseDays(v.typed("after"), v.typed("before"))
+	if err != nil {
 		return err
 	}
-	return v.Export(v.ctx(), v.w, v.who, log, want, v.idem)
+
+	in := &api.AuditRange{After: opt.Of(after), Before: opt.Of(before), Nonce: opt.Of(v.typed("nonce")), Names: new(v.typed("names") != "")}
+	for name, number := range map[string]**int64{"from": &in.From, "epoch": &in.Epoch} {
+		if n, err := strconv.ParseInt(v.typed(name), 10, 64); err == nil {
+			*number = &n
+		} else if v.typed(name) != "" {
+			return problem.New(problem.BadValue, "enter a whole number, without separators").WithField(name)
+		}
+	}
+	for _, f := range v.form.Files {
+		if text, isKnown := map[string]**string{"sample": &in.Sample, "recipient": &in.Recipient}[f.Field]; isKnown {
+			*text = new(string(f.Data))
+			v.who.Purpose = "audit"
+		}
+	}
+	if in.Recipient != nil && in.Sample == nil { // a key alone would release the personal data of all customers
+		return problem.New(problem.BadValue, "choose the auditor's request").WithField("sample")
+	}
+	return v.Export(v.ctx(), v.w, v.who, log, in, v.idem)
 }

@@ -1,7 +1,7 @@
 package console
 
 import (
-	"errors"
+	"cmp"
 	"strconv"
 	"time"
 
@@ -45,30 +45,20 @@ func (v *requestContext) sendLinkPage() (*ui.NewVerification, error) {
 func (v *requestContext) startWithLink() error {
 	u := v.receiveUpload(append(customerFields(), "expires_in"), nil)
 	defer u.release()
-	started, err := v.createWithLink(u)
-	if err != nil {
+	if err := u.err(); err != nil { // the form was not read to its end
 		return err
 	}
-	return v.redirect(progressPath(started))
-}
 
-func (v *requestContext) createWithLink(u *upload) (string, error) {
-	if err := u.err(); err != nil { // the form was not read to its end
-		return "", err
-	}
 	r := v.sessionRequest(u, api.SessionRequest{Capture: &api.CaptureRequest{}})
-	if len(v.mistakes) > 0 {
-		return "", problem.New(problem.BadValue, "no link was created").WithAdvice("correct the marked fields")
-	}
 	life, err := parseLinkLife(u.text("expires_in"))
-	if err := errors.Join(u.err(), err); err != nil {
-		return "", err
+	if err := cmp.Or(u.err(), err); err != nil {
+		return err
 	}
 	made, _, err := v.Capture.Create(v.ctx(), v.who, r, life, v.idem)
 	if err != nil {
-		return "", err
+		return inTellersWords(err)
 	}
-	return made.Id, nil
+	return v.redirect(progressPath(made.Id))
 }
 
 func (v *requestContext) issueLink() error {
@@ -88,13 +78,23 @@ func (v *requestContext) issueLink() error {
 
 // captureView returns how far the customer of an open session has come, with the link if it can still be used.
 func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
-	t, step := s.Ticket, capture.StepOf(s.Session)
-	p := &ui.Capture{AsksForStaff: step == capture.StepStaff, Asked: timeFromNs(t.StaffAskedNs),
-		Active: t.Holder != "" && v.Now().UnixNano() < t.HolderUntilNs}
+	t := s.Ticket
+	p := &ui.Capture{Title: "Waiting for the customer", Active: t.Holder != "" && v.Now().UnixNano() < t.HolderUntilNs}
+	switch {
+	case state.AwaitsStaff(s.Session):
+		p.Title = "The customer asks for staff"
+		p.Since = timeFromNs(t.StaffAskedNs)
+	case state.HasDeclined(s.Session):
+		p.Title = "The customer has declined to consent"
+		p.Since = timeFromNs(t.DeclinedNs)
+	case state.AwaitsPicture(s.Session):
+		p.Title = "A reviewer wants a new picture"
+	}
+
 	p.Steps = []ui.CaptureStep{{Text: "Started", Done: t.Holder != ""}, {Text: "Consent", Done: s.Consent != nil}}
 	retakes := map[string]string{}
 	for _, r := range session.Retakes(s.Session) {
-		retakes[r.Slot] = toSentence(v.reasonText(r.Code))
+		retakes[r.Slot] = toSentence(v.retakeText(r.Code))
 	}
 	if state.HasWallet(s.Session) {
 		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Wallet", Done: true})

@@ -61,13 +61,12 @@ func TestSendLink(t *testing.T) {
 
 	redeemLink(t, n, link())("staff")
 	p.get(t, "/console/sessions").want(t, 200).has(t, "Asks for staff")
-	seen := formValue(t, p.get(t, at).want(t, 200).has(t, "The customer asks for staff", "has not consented").page, at, "seen")
+	p.get(t, at).want(t, 200).has(t, "The customer asks for staff", `id="live"`, "Finish at the counter")
 	good := string(appliancetest.Outcome(t, "approved"))
-	form := map[string]string{"seen": seen, "document_front": good, "selfie": good, "consent.text_version": "1", "consent.channel": "branch",
-		"consent.when": "now"}
-	p.upload(t, "POST", at, uploadForm(t, form)).want(t, 400).has(t, `id="error-consent"`)
-	form["consent"] = "given"
-	p.upload(t, "POST", at, uploadForm(t, form)).want(t, 303)
+	form := p.get(t, at+"?upload=1").want(t, 200).has(t, "has not consented").form(t, "/progress").
+		with("document_front", good, "selfie", good, "consent.text_version", "built-in-1")
+	refused := p.submit(t, form).want(t, 400).has(t, `id="error-consent"`)
+	p.submit(t, refused.form(t, "/progress").with("consent", "given")).want(t, 303)
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+find(t, at, `(ses_\w+)`)+"?wait=30s", nil).Want(t, 200)
 	p.get(t, at).want(t, 200).has(t, `id="result"`)
 }
@@ -87,6 +86,16 @@ func TestSendLinkInBrowser(t *testing.T) {
 	b.waitFor(`document.getElementById("link")`)
 	step := redeemLink(t, n, evaluate[string](b, `document.getElementById("link").textContent`))
 	b.waitFor(`document.querySelector(".qr")?.checkVisibility() === false`)
+	step("decline")
+	b.waitFor(`document.getElementById("live").innerText.includes("has declined")`)
+
+	evaluate[bool](b, `!!(performance.now = ((now) => () => now() + 6 * 60_000)(performance.now.bind(performance)))`)
+	b.waitFor(`document.getElementById("status").innerText.includes("has stopped updating")`)
 	step("staff")
-	b.waitAndAudit("capture-staff", `document.getElementById("retake")`)
+	b.click("#resume")
+	b.waitAndAudit("capture-staff", `document.getElementById("live")?.innerText.includes("asks for staff") && !document.getElementById("resume")`)
+	b.click("#finish")
+	b.waitAndAudit("capture-counter", `document.getElementById("retake")`)
+	b.goTo("/console")
+	b.waitAndAudit("waiting", `document.getElementById("live").innerText.includes("Asks for staff")`)
 }

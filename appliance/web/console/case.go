@@ -99,6 +99,8 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
 		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
 		Steps: v.activity(c, s)}
+	p.Wanted = v.wantedPictures(c)
+	p.StaysRejected = c.State == state.CaseOpen && state.IsRescreenedRejection(s.Session, c.Case)
 	p.Imported = state.IsImported(s.Session)
 	p.AccountReport = state.IsAccountReport(s.Session)
 	if p.Decision != nil {

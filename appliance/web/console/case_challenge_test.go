@@ -76,8 +76,10 @@ func TestConsoleShowsPresence(t *testing.T) {
 		branch.Put(t, id, "selfie", good).Want(t, 200)
 	})
 	at = "/console/sessions/" + id + "/progress"
-	seen := formValue(t, p.get(t, at+"?upload=1").want(t, 200).has(t, "The customer is with me").page, at, "seen")
-	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "attended": "yes"})).want(t, 303)
+	form := p.get(t, at+"?upload=1").want(t, 200).has(t, "The customer is with me").form(t, "/progress")
+	p.submit(t, form.with("attended", "yes")).want(t, 400).has(t, "only vouch for a selfie that you upload")
+	p.submit(t, form.with("selfie", string(good))).want(t, 400).has(t, "only vouch for a selfie that you upload") // it is the branch system's
+	p.submit(t, form.with("attended", "")).want(t, 303)
 	at = "/console/cases/" + branch.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Text(t, "case")
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "A movement was not the one asked for.", "Steps: ", "declined flashing colours", "facing the camera",

@@ -87,6 +87,9 @@ func (v *requestContext) addQuestions(p *ui.Case, s *session.Session, c *review.
 			continue
 		}
 		one := ui.Question{Topic: string(q.Topic), Text: q.Text}
+		if p.StaysRejected && (q.Topic == question.Lists || q.Topic == question.TrueMatch) { // only an appeal lifts a rejection
+			q.Answers[0] = question.Answer{Code: question.NotEstablished, Text: "Yes, but the earlier rejection stands"}
+		}
 		q.Answers[0].Code = firstFit(q.Answers[0].Code, "confirmed", "not_listed") // a customer from a file can be cleared too
 		for _, a := range q.Answers {
 			one.Answers = offer(one.Answers, a.Code, a.Text)

@@ -62,7 +62,7 @@ type Config struct {
 	TenantKeys *tenantkey.Manager
 	// Export responds with an audit log bundle, and Alone runs an expensive operation. Both apply concurrency
 	// limits that the console shares with the API.
-	Export func(context.Context, http.ResponseWriter, access.Caller, string, auditlog.Range, *proposal.Idempotency) error
+	Export func(context.Context, http.ResponseWriter, access.Caller, string, *api.AuditRange, *proposal.Idempotency) error
 	Alone  func(access.Caller, *http.Request, func() error) error
 	// Receive reads the files of a screening list and the named fields from a multipart form.
 	Receive func(http.ResponseWriter, *http.Request, access.Caller, ...string) (*screening.Upload, map[string]string, error)

@@ -68,6 +68,7 @@ func (v *requestContext) fillCustomer(p *ui.Customer) error {
 func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error {
 	p.OlderSessions = max(0, len(u.AllSessions)-sessionsPerPage)
 	metadata := map[string]string{}
+	var appeal []ui.Reopening // against the newest rejection, if the profile is not that session's
 	for _, one := range u.AllSessions[p.OlderSessions:] {
 		s, err := v.Sessions.Get(v.ctx(), v.who, one)
 		if err != nil {
@@ -84,6 +85,9 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 		if c := s.Consent; c != nil && (p.Consent == nil || s.State == state.Approved) { // a stranger may have given the others
 			p.Consent = &ui.Consent{At: timeFromNs(c.GivenAtNs), Channel: capitalise(c.Channel), Text: c.TextVersion}
 		}
+		if s.State == state.Rejected && s.Id != u.Label.Source {
+			appeal = v.reopenings(s)
+		}
 		if s.Id == u.Label.Source {
 			p.Status, p.Reopenings = row.Status, v.reopenings(s)
 			if s.State == state.Approved && hasEvidence(s.Session, state.SlotSelfie) {
@@ -92,6 +96,11 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 				p.Picture = picturePath(s.Id, view, p.Purpose)
 			}
 		}
+	}
+	for _, one := range appeal {
+		one.Task = "appeal"
+		one.Title = "Hear an appeal against a rejection"
+		p.Reopenings = append(p.Reopenings, one)
 	}
 	for _, key := range slices.Sorted(maps.Keys(metadata)) {
 		p.Metadata = append(p.Metadata, ui.Pair{Name: key, Value: metadata[key]})

@@ -185,6 +185,7 @@ func TestWithoutScript(t *testing.T) {
 	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
 	others = append(others, "approveProposal", "rejectProposal")                                // see TestHeldActs
 	others = append(others, "undoRetention")                                                    // see TestRetentionIsRolledBack
+	others = append(others, "openWaiting", "discardList")                                       // see jobs_test.go
 	others = append(others, "acknowledgeAlarm")                                                 // see TestAcknowledgeAlarm
 	others = append(others, "changeEntry")                                                      // see TestListAsABankHasIt
 	others = append(others, "enableTier", "disableTier")                                        // see TestStorageTier

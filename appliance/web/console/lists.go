@@ -53,7 +53,7 @@ func (v *requestContext) listsPage() (*ui.Lists, error) {
 func (v *requestContext) listView(l *command.List) ui.List {
 	out := ui.List{Name: l.Name, State: "not active", Active: v.listVersionView(l.Active), Waiting: v.listVersionView(l.Waiting)}
 	if p := state.PendingUndo(l, v.Now().UnixNano()); p != nil {
-		out.Undo = &ui.ListUndo{By: v.actorLabel(p.By.GetId()), At: timeFromNs(p.AtNs), Own: p.By.GetId() == v.who.Client}
+		out.Undo = &ui.ListUndo{By: v.actorLabel(p.By.GetId()), At: timeFromNs(p.AtNs)}
 	}
 	if l.Active != nil {
 		freshness := v.Screening.Freshness(l)
@@ -101,12 +101,16 @@ func (v *requestContext) showList() error {
 		}
 	}
 	p.MayBrowse, p.MayEdit = l.Active != nil && v.mayOpen("openEntries"), screening.IsEditable(l) && v.mayOpen("changeEntry")
+	if l.Waiting.GetSecond() {
+		p.WhyNotActivate = v.whyNotApprove(state.ProposedListVersion, name)
+	}
 	p.Reading, p.FourEyes = listReadingView(reading, v.Now()), screening.WhyFourEyes(l)
 	if p.Undo != nil {
 		ttl, err := v.Screening.UndoTTL()
 		if err != nil {
 			return err
 		}
+		p.WhyNotUndo = v.whyNotApprove(state.ProposedListUndo, name)
 		p.Undo.Expires = p.Undo.At.Add(ttl)
 	}
 	if p.UnreadDates, err = v.Screening.UnreadDates(v.ctx(), l); err != nil {
@@ -202,6 +206,13 @@ func (v *requestContext) switchListVersion(do func(context.Context, access.Calle
 		return err
 	}
 	return v.redirect("/console/lists/"+l.Name, "done", done)
+}
+
+func (v *requestContext) discardList() error {
+	if _, err := v.Screening.Discard(v.ctx(), v.who, v.r.PathValue("list"), v.typed("version"), v.idem); err != nil {
+		return err
+	}
+	return v.redirect("/console/lists", "done", "discarded")
 }
 
 func (v *requestContext) removeList() error {

@@ -35,6 +35,7 @@ func menuEntries() []menuEntry {
 		}},
 		{"Work", "queue", []menuPage{
 			{"openQueue", "Cases", "q", "", []string{"/console/cases/"}},
+			{"openWaiting", "Waiting for you", "y", "", nil},
 			{"openApprovals", "Approvals", "p", "", nil},
 			{"openCustomers", "Reviews due", "w", directory.ReviewDue, nil},
 		}},
@@ -104,6 +105,8 @@ func (v *requestContext) menuTab(p menuPage) ui.Link {
 	switch {
 	case p.operation == "openQueue":
 		tab.Count, _ = state.Read(v.State, v.countOpenCases)
+	case p.operation == "openWaiting":
+		tab.Count, _ = v.Sessions.CountWaiting(v.who)
 	case p.operation == "openApprovals":
 		tab.Count, tab.Partial, _ = v.Approvals.Count(v.ctx(), v.who)
 	case p.due == directory.ReviewDue && v.mayOpen("reviewCustomer"):
@@ -131,6 +134,9 @@ func (v *requestContext) redirectHome() error {
 	}
 	if v.mayOpen("openQueue") {
 		return v.redirect("/console/queue")
+	}
+	if v.mayOpen("openWaiting") {
+		return v.redirect(waitingPath)
 	}
 	if all := v.menu(); len(all) > 0 {
 		return v.redirect(all[0].Address)

@@ -14,8 +14,10 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers/directory"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/state"
@@ -106,7 +108,7 @@ func addQueueLinks(p *ui.Queue, in url.Values, w *review.Worklist) {
 		view       review.View
 		name, tone string
 	}{{review.AllOpen, "All open", ""}, {review.Mine, "My cases", "info"}, {review.Unassigned, "Unassigned", ""}, {review.Overdue, "Overdue", "bad"},
-		{review.SecondVote, "Awaiting four-eyes approval", ""}, {review.Decided, "Decided", ""}} {
+		{review.SecondVote, "Awaiting four-eyes approval", ""}, {review.Waiting, "Awaiting a picture", ""}, {review.Decided, "Decided", ""}} {
 		tab := ui.Link{Text: t.name, Tone: t.tone, Address: "/console/queue?view=" + string(t.view), Count: w.Counts[t.view], Here: string(t.view) == p.View}
 		if p.Tabs = append(p.Tabs, tab); tab.Here && (len(kept) > 0 || p.Text != "") {
 			p.Unfiltered = tab.Address
@@ -178,17 +180,21 @@ func (v *requestContext) peopleOptions(none, chosen string, ids []string) []ui.O
 	return selectOption(chosen, append([]ui.Option{{Text: none}}, all...)...)
 }
 
+// labels returns the names of a list's sessions. A page that refreshes itself is not audited again for those that it still shows.
+func (v *requestContext) labels(list string, sessions []string) (map[string]records.Label, error) {
+	if v.r.Method == http.MethodGet && v.r.Header.Get(refreshHeader) != "" {
+		return v.Subjects.RefreshLabels(v.ctx(), v.who, list, sessions...)
+	}
+	return v.Subjects.Labels(v.ctx(), v.who, list, sessions...)
+}
+
 // caseRows builds the rows of the queue. One audit event covers all their names.
 func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, err error) {
 	var sessions []string
 	for _, c := range cases {
 		sessions = append(sessions, c.Session)
 	}
-	read := v.Subjects.Labels
-	if v.r.Method == http.MethodGet && v.r.Header.Get(refreshHeader) != "" {
-		read = v.Subjects.RefreshLabels
-	}
-	labels, err := read(v.ctx(), v.who, "queue", sessions...)
+	labels, err := v.labels("queue", sessions)
 	if err != nil {
 		return nil, err
 	}
@@ -203,6 +209,7 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 		if vote := c.DecidingVote(); vote != nil {
 			row.Outcome, row.DecidedAt = ui.Badge(sessionStatus(vote.Outcome)), timeFromNs(vote.AtNs)
 		}
+		row.Wanted = v.wantedPictures(c)
 		if c.AwaitsSecond() {
 			row.Reasons = append(row.Reasons, ui.Badge{Text: "Second decision needed", Tone: "info", Icon: "four-eyes"})
 		}
@@ -243,6 +250,31 @@ func (v *requestContext) reasonText(code string) string {
 		return strings.ReplaceAll(code, "_", " ")
 	}
 	return v.ownReason(code)
+}
+
+// retakeText says what is wrong with a picture. A rule's text also says what to do better.
+func (v *requestContext) retakeText(code string) string {
+	return cmp.Or(map[string]string{ // no rule has these reasons
+		review.Retake:            "the reviewer needs another picture",
+		ruleset.ReasonBackground: "the background may be mistaken for a screen; take the selfie before a plain wall, without a window or a frame",
+	}[code], v.reasonText(code))
+}
+
+// wantedText names a picture that must be taken again, with the reason.
+func (v *requestContext) wantedText(slot, code string) string {
+	return capitalise(wording.Slot(slot)) + ": " + wording.WithoutAdvice(v.retakeText(code))
+}
+
+// wantedPictures returns what a case waits for, or nil.
+func (v *requestContext) wantedPictures(c *review.Case) *ui.Wanted {
+	if c.WaitsUntilNs == 0 {
+		return nil
+	}
+	w := &ui.Wanted{Until: timeFromNs(c.WaitsUntilNs)}
+	for _, e := range c.Wanted {
+		w.Pictures = append(w.Pictures, v.wantedText(e.Slot, e.Refused))
+	}
+	return w
 }
 
 // shortReason returns the label of a built-in reason code, or else the same text as reasonText.

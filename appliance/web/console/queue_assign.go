@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -16,7 +17,7 @@ const nobody = "nobody"
 
 // addQueueAssignees adds the colleagues to whom the user can assign the cases of a page.
 func (v *requestContext) addQueueAssignees(p *ui.Queue) error {
-	if p.Decided || len(p.Cases) == 0 {
+	if p.Decided || p.View == string(review.Waiting) || len(p.Cases) == 0 {
 		return nil
 	}
 

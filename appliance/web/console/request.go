@@ -172,6 +172,7 @@ func flashMessage(what string) string {
 		"confirmed":          "The files were imported: nothing has changed.",
 		"waived":             "New customers are approved without a current sanctions list for a week.",
 		"waiver-ended":       "The waiver has ended.",
+		"discarded":          "The pending version was discarded.",
 		"removed":            "The list was removed.",
 		"list-edited":        "The change takes effect once the pending version is activated.",
 		"list-same":          "The list is the same as its active version.",

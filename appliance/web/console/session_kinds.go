@@ -40,8 +40,13 @@ func statusOf(s *command.Session) ui.Status {
 	if state.IsApplication(s) && s.State == state.Unmonitored {
 		return applicationStatus(s)
 	}
-	if state.AwaitsStaff(s) {
+	switch {
+	case state.AwaitsStaff(s):
 		return ui.Status{Text: "Asks for staff", Tone: "warn", Icon: "help"}
+	case state.HasDeclined(s):
+		return ui.Status{Text: "Has declined", Tone: "warn", Icon: "close"}
+	case state.AwaitsPicture(s):
+		return ui.Status{Text: "Picture wanted", Tone: "warn", Icon: "camera"}
 	}
 	return kindStatus(s.Kind, state.ShownState(s))
 }

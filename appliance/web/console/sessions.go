@@ -15,7 +15,10 @@ import (
 	"gatehouse/ui"
 )
 
-const sessionsPerPage = 50 // as in the API
+const (
+	sessionsPerPage = 50 // as in the API
+	waitingPath     = "/console/waiting"
+)
 
 func timeFromNs(ns int64) time.Time {
 	if ns == 0 {
@@ -56,17 +59,18 @@ func sessionStatus(s string) ui.Status {
 	return status
 }
 
+// showSessions shows the latest verifications or, as a teller's start page, those that wait for staff.
 func (v *requestContext) showSessions() error {
 	in := v.r.URL.Query()
-	p := &ui.Search{SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
-	if v.mayOpen("openExport") {
+	p := &ui.Search{SessionFilter: filterView(in), Names: session.IsStaff(v.who), MayStart: v.mayOpen("openNewVerification")}
+	p.Waiting = v.operation == "openWaiting"
+	if v.mayOpen("openExport") && !p.Waiting {
 		p.Export = exportPath + "?" + in.Encode()
 	}
-	p.Names = session.IsStaff(v.who)
 	if err := v.listSessions(p, in); err != nil {
 		return err
 	}
-	return v.render("Customers", p)
+	return v.render(p.Title(), p)
 }
 
 // filterView returns the filters of a list of sessions as they were typed.
@@ -110,6 +114,8 @@ func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
 	if q.Limit, q.Last = sessionsPerPage, in.Get("last"); q.Last != "" && id.Check(id.Session, q.Last) != nil {
 		return problem.New(problem.BadValue, "invalid pagination link")
 	}
+	q.Waiting = p.Waiting
+	q.Newest = !p.Waiting
 	rows, last, err := v.Sessions.Find(v.ctx(), v.who, q)
 	if err != nil {
 		return err
@@ -118,7 +124,7 @@ func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
 	for _, r := range rows {
 		ids = append(ids, r.Id)
 	}
-	labels, err := v.Subjects.Labels(v.ctx(), v.who, "sessions", ids...)
+	labels, err := v.labels("sessions", ids)
 	if err != nil {
 		return err
 	}
@@ -128,7 +134,7 @@ func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
 	}
 	if last != "" {
 		in.Set("last", last)
-		p.Next = "/console/sessions?" + in.Encode()
+		p.Next = v.r.URL.Path + "?" + in.Encode()
 	}
 	return nil
 }
@@ -136,6 +142,7 @@ func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
 func (v *requestContext) sessionRows(rows ...*command.Session) (all []ui.SessionRow) {
 	for _, r := range rows {
 		l := ui.SessionRow{ID: r.Id, Status: statusOf(r), At: timeFromNs(r.CreatedNs), Monitoring: state.IsMonitoring(r)}
+		l.NeedsTeller = state.IsWaiting(r) && v.mayOpen("retakePictures")
 		for _, code := range r.Reasons {
 			if session.IsStaff(v.who) { // branch users must not see who is suspected of what
 				l.Reasons = append(l.Reasons, wording.WithoutAdvice(v.reasonText(code)))
@@ -144,7 +151,7 @@ func (v *requestContext) sessionRows(rows ...*command.Session) (all []ui.Session
 		if waits := session.Retakes(r); len(waits) > 0 {
 			l.Reasons = nil
 			for _, one := range waits {
-				l.Reasons = append(l.Reasons, wording.WithoutAdvice(v.reasonText(one.Code)))
+				l.Reasons = append(l.Reasons, v.wantedText(one.Slot, one.Code))
 			}
 		}
 		all = append(all, l)

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -29,7 +30,7 @@ const (
 // evidenceSlot is a file that staff can upload.
 type evidenceSlot struct{ slot, label, icon, hint string }
 
-// evidenceSlots returns the files of the forms for a new verification and for a retake, in their order.
+// evidenceSlots returns the pictures of the counter's form, in their order.
 func evidenceSlots() []evidenceSlot {
 	return []evidenceSlot{
 		{state.SlotFront, "Document, front", "id", "The whole page or side with the photo. A scan may have both sides."},
@@ -38,32 +39,11 @@ func evidenceSlots() []evidenceSlot {
 	}
 }
 
-func slotNames() (all []string) {
-	for _, s := range evidenceSlots() {
-		all = append(all, s.slot)
-	}
-	return all
-}
-
-func (s evidenceSlot) view(required bool) ui.FileField {
-	return ui.FileField{Name: s.slot, Label: s.label, Icon: s.icon, Hint: s.hint, Required: required, Camera: s.icon}
-}
-
-// consentChannels returns the ways in which consent is given, with the API's values.
-func consentChannels(chosen string) []ui.Option {
-	return selectOption(chosen, ui.Option{Value: "branch", Text: "In the branch"}, ui.Option{Value: "paper", Text: "On paper"},
-		ui.Option{Value: "phone", Text: "By phone"}, ui.Option{Value: "web", Text: "On the website"}, ui.Option{Value: "app", Text: "In the app"})
-}
-
 func customerFields() []string { return []string{"reference", "expected.name", "expected.birth_date"} }
 
-func consentFields() []string {
-	return []string{"consent", "consent.text_version", otherVersionField, "consent.channel", "consent.when", "consent.given_at"}
-}
-
 // consentForm offers the versions that the tenant knows, with their texts. Unless it refuses others, one can also be typed.
-func (v *requestContext) consentForm() (ui.ConsentForm, error) {
-	f := ui.ConsentForm{Channels: consentChannels("branch")}
+func (v *requestContext) consentForm() (*ui.ConsentForm, error) {
+	f := &ui.ConsentForm{}
 	settings, err := v.Policies.Settings(v.who.Tenant)
 	if err != nil {
 		return f, err
@@ -87,48 +67,108 @@ func (v *requestContext) consentForm() (ui.ConsentForm, error) {
 }
 
 func (v *requestContext) newVerificationPage() (*ui.NewVerification, error) {
-	consent, err := v.consentForm()
-	if err != nil {
-		return nil, err
-	}
 	kind := v.chosenKind()
-	p := &ui.NewVerification{Formats: format.Names(), ConsentForm: consent}
-	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
-	p.MayAttend = state.NeedsSelfie(kind)
-	for _, s := range evidenceSlots() {
-		if state.AcceptsSlot(kind, s.slot) {
-			p.Files = append(p.Files, s.view(slices.Contains(state.RequiredSlots(kind), s.slot)))
+	form, err := v.counterForm(&session.Session{Session: &command.Session{Kind: kind}})
+	return &ui.NewVerification{Kind: kindView(kind), Kinds: selectOption(kind, labelOptions("", wording.Kinds())[1:]...), CounterForm: *form}, err
+}
+
+// counterForm returns the fields that finish a session at the counter. A new one has only a kind.
+func (v *requestContext) counterForm(s *session.Session) (*ui.CounterForm, error) {
+	f := &ui.CounterForm{
+		Formats:   format.Names(),
+		TakesChip: isReplaceable(s.Session, state.SlotChip),
+		MayWaive:  state.AwaitsStaff(s.Session) && len(s.Wanted) > 0 && len(state.MissingSlots(s.Session)) == 0,
+	}
+	for _, slot := range evidenceSlots() {
+		field := ui.FileField{Name: slot.slot, Label: slot.label, Icon: slot.icon, Hint: slot.hint}
+		field.Required = slices.Contains(wantedSlots(s.Session), slot.slot)
+		field.HasArrived = hasEvidence(s.Session, slot.slot) && !field.Required
+		if i := slices.IndexFunc(s.Wanted, func(r session.Retake) bool { return r.Slot == slot.slot }); i >= 0 {
+			field.Retake = toSentence(v.retakeText(s.Wanted[i].Code))
+			field.TriesLeft = s.Wanted[i].TriesLeft
+		}
+		if field.Required || isReplaceable(s.Session, slot.slot) {
+			f.Files = append(f.Files, field)
+			f.MayAttend = slot.slot == state.SlotSelfie
 		}
 	}
-	p.Chip = ui.FileField{Name: chipField, Label: "Chip files", Icon: "id", Multiple: true,
-		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
-	return p, nil
+
+	hasClaimed, err := v.Sessions.HasClaimed(v.who, s.Session)
+	f.MayAttend = f.MayAttend && !hasClaimed
+	if err == nil && s.Consent == nil {
+		f.Consent, err = v.consentForm()
+	}
+	return f, err
 }
 
-// startVerification checks the whole form before it creates the session.
-func (v *requestContext) startVerification() error {
-	u := v.receiveUpload(slices.Concat(customerFields(), consentFields(), []string{attendedField}), append(slotNames(), chipField))
+// isReplaceable reports whether staff can fill a slot that the session has not asked for.
+func isReplaceable(s *command.Session, slot string) bool {
+	e := state.EvidenceIn(s, slot)
+	return state.TakesSlot(s, slot) && !state.IsKeptForReviewer(s, slot) && !e.GetChallenged() && e.GetTries() < state.MaxTries(slot)
+}
+
+// wantedSlots returns the slots that must be filled before the session can be submitted.
+func wantedSlots(s *command.Session) []string {
+	all := state.MissingSlots(s)
+	for _, r := range session.Retakes(s) {
+		all = append(all, r.Slot)
+	}
+	return all
+}
+
+// verifyAtCounter takes the counter's form, for the session in the path or else for a new one. It checks all of the form
+// before it stores any of it.
+func (v *requestContext) verifyAtCounter() (err error) {
+	s := &session.Session{Session: &command.Session{Kind: v.chosenKind()}}
+	if of := v.r.PathValue("session"); of != "" {
+		if s, err = v.Sessions.Get(v.ctx(), v.who, of); err != nil {
+			return err
+		}
+	}
+	texts := append(customerFields(), attendedField, "waive", "consent", "consent.text_version", otherVersionField, "consent.channel",
+		"consent.when", "consent.given_at")
+	u := v.receiveUpload(texts, []string{state.SlotFront, state.SlotBack, state.SlotSelfie, chipField})
 	defer u.release()
-	started, err := v.startFrom(u)
-	if err != nil {
+	if err := u.err(); err != nil { // the form was not read to its end
 		return err
 	}
-	return v.redirect(progressPath(started))
+
+	var r session.Request
+	if s.Consent == nil {
+		r = v.sessionRequest(u, api.SessionRequest{Consent: v.consentFrom(u)})
+	}
+	r.Attended = u.text(attendedField) == "yes"
+	h := session.Handover{Files: v.checkFiles(u, s.Session), Consent: r.Consent, Attended: r.Attended, Waive: u.text("waive") != ""}
+	if err := u.err(); err != nil {
+		return err
+	}
+
+	of := s.Id
+	if of == "" {
+		of, err = v.Sessions.Start(v.ctx(), v.who, r, h.Files, v.idem)
+	} else {
+		err = v.Sessions.Complete(v.ctx(), v.who, of, h, v.idem)
+	}
+	if err != nil {
+		return inTellersWords(err)
+	}
+	return v.redirect(progressPath(of))
 }
 
-func (v *requestContext) startFrom(u *upload) (string, error) {
-	if err := u.err(); err != nil { // the form was not read to its end
-		return "", err
+// inTellersWords replaces advice that is meant for a program or the command line.
+func inTellersWords(err error) error {
+	p, isProblem := errors.AsType[*problem.Problem](err)
+	switch {
+	case !isProblem:
+	case p.Kind == problem.NoFaceOnFile && p.Next == "":
+		p.Next = "choose “" + wording.Kind(state.KindIdentity) + "” above, and verify the customer with their document"
+	case p.Kind == problem.TooManyAttempts:
+		p.Next = "let the customer try at the counter, or ask the back office to unlock them"
+	case p.Kind == problem.TriesUsedUp:
+		p.Detail = "a picture has been replaced as often as it can be"
+		p.Next = "cancel this verification, and begin a new one"
 	}
-	r := v.sessionRequest(u, api.SessionRequest{Consent: v.consentFrom(u)})
-	files := append(v.checkFiles(u, state.RequiredSlots(v.chosenKind())), v.checkChip(u)...)
-	for _, f := range files {
-		u.blame(f.Slot, session.CheckSlot(v.chosenKind(), f.Slot))
-	}
-	if err := u.err(); err != nil {
-		return "", err
-	}
-	return v.Sessions.Start(v.ctx(), v.who, r, files, v.idem)
+	return err
 }
 
 // sessionRequest completes a request with the customer that the form names, and notes the mistakes in u.
@@ -155,14 +195,13 @@ func (v *requestContext) sessionRequest(u *upload, in api.SessionRequest) sessio
 	} else {
 		u.blame("", err)
 	}
-	r.Attended = u.text(attendedField) == "yes"
 	return r
 }
 
-// consentFrom returns the consent that the form records, and notes its mistakes in u.
+// consentFrom returns the consent that the form records, and notes its mistakes in u. The page hides the field of an
+// option that is not chosen, so such a field does not count.
 func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
 	c.TextVersion, c.Channel, c.GivenAt = u.text("consent.text_version"), api.ConsentChannel(u.text("consent.channel")), v.Now()
-	u.require(c.TextVersion == "" || u.text(otherVersionField) == "", "consent.text_version", "Clear the typed version, or choose “Another version”.")
 	c.TextVersion = cmp.Or(c.TextVersion, u.text(otherVersionField))
 	u.require(c.TextVersion != "", "consent.text_version", "Choose the text to which the customer has agreed.")
 	u.blame("consent.text_version", v.Policies.CheckConsentVersion(v.who.Tenant, c.TextVersion, "consent.text_version"))
@@ -170,7 +209,6 @@ func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
 	u.require(c.Channel.Valid(), "consent.channel", "Choose how the consent was given.")
 	switch u.text("consent.when") {
 	case "now":
-		u.require(u.text("consent.given_at") == "", "consent.given_at", "Clear this day, or choose “Earlier”.")
 	case "earlier":
 		day, err := parseDay("consent.given_at", u.text("consent.given_at"))
 		u.require(err == nil && !day.IsZero(), "consent.given_at", "Enter the day on which the consent was given.")
@@ -182,14 +220,23 @@ func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
 }
 
 // checkFiles returns the form's files, and notes in u which are missing or unusable.
-func (v *requestContext) checkFiles(u *upload, required []string) (all []session.File) {
-	for _, slot := range slotNames() {
-		data, chosen := u.parts[slot]
-		u.require(chosen || !slices.Contains(required, slot), slot, "Choose a file.")
+func (v *requestContext) checkFiles(u *upload, s *command.Session) (all []session.File) {
+	required := wantedSlots(s)
+	if u.text("waive") != "" {
+		required = state.MissingSlots(s)
+	}
+	for _, slot := range evidenceSlots() {
+		data, chosen := u.parts[slot.slot]
+		u.require(chosen || !slices.Contains(required, slot.slot), slot.slot, "Choose a file.")
 		if chosen {
-			all = append(all, session.File{Slot: slot, Data: data})
-			u.blame(slot, v.Sessions.CheckFile(v.ctx(), v.who, all[len(all)-1]))
+			all = append(all, session.File{Slot: slot.slot, Data: data})
+			u.blame(slot.slot, v.Sessions.CheckFile(v.ctx(), v.who, all[len(all)-1]))
 		}
+	}
+
+	all = append(all, v.checkChip(u)...)
+	for _, f := range all {
+		u.require(state.TakesSlot(s, f.Slot), f.Slot, "This kind of verification has no use for this file. Remove it.")
 	}
 	return all
 }

@@ -33,7 +33,7 @@ func uploadForm(t testing.TB, fields map[string]string) *appliancetest.Body {
 }
 
 func isFileField(name string) bool {
-	return slices.Contains([]string{"file", "root", "face", "selfie", "document_front", "document_back"}, name)
+	return slices.Contains([]string{"file", "root", "face", "selfie", "document_front", "document_back", "sample", "recipient"}, name)
 }
 
 // verificationForm returns a complete form with the given pictures, and then changed by the names and values in more.
@@ -61,10 +61,8 @@ func TestUploadMistakes(t *testing.T) {
 			[]string{"document_front", "document_back", "selfie"}},
 		{[]string{"consent", "", "consent.channel", "", "consent.when", ""}, []string{"consent", "consent.channel", "consent.when"}},
 		{[]string{"consent.given_at", "2200-01-01"}, []string{"consent.given_at"}},
-		{[]string{"consent.when", "now"}, []string{"consent.given_at"}},
 		{[]string{"consent.text_version", "March 2026"}, []string{"consent.text_version"}},
 		{[]string{"consent.text_version", ""}, []string{"consent.text_version"}},
-		{[]string{"consent.other_version", "v2"}, []string{"consent.text_version"}},
 		{[]string{"expected.birth_date", "yesterday"}, []string{"expected.birth_date"}},
 	} {
 		a := p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie, c.change...)).want(t, 400).has(t, `value="=K-1 &lt;b&gt;"`)

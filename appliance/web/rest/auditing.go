@@ -5,7 +5,6 @@ import (
 	"context"
 	"mime"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -17,9 +16,6 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
-	"gatehouse/store/audit/bundle"
-	"gatehouse/store/audit/sample"
-	"gatehouse/store/audit/trust"
 )
 
 func (s *Server) searchAudit(r *request, in api.AuditQuery) (*api.AuditFound, error) {
@@ -97,10 +93,7 @@ func parseTimeRange(after, before *time.Time) (from, to time.Time, err error) {
 // Mbit/s.
 const exportTimeout = time.Hour
 
-// noncePattern keeps free text out of nonces, because they are stored unencrypted in the audit log.
-var noncePattern = regexp.MustCompile(`^[A-Za-z0-9_.+/=:-]{8,128}$`)
-
-func (s *Server) exportAudit(r *request, params api.ExportAuditParams, in api.AuditRange) error {
+func (s *Server) exportAudit(r *request, _ api.ExportAuditParams, in api.AuditRange) error {
 	if err := r.checkReplay(); err != nil {
 		return err
 	}
@@ -108,32 +101,17 @@ func (s *Server) exportAudit(r *request, params api.ExportAuditParams, in api.Au
 	if err != nil {
 		return err
 	}
-	want, err := parseAuditRange(&in)
-	if err != nil {
-		return err
-	}
-	if want.Sample != nil {
-		want.Files = s.Reporting
-		log, err = s.AuditLog.SelectOrigin(log, want.Sample.Log)
-	} else {
-		log, err = s.AuditLog.SelectEpoch(log, opt.Value(in.Cluster), in.Epoch)
-	}
-	if err != nil {
-		return err
-	}
-	if want.Recipient != nil {
-		if params.Purpose == nil {
-			return problem.New(problem.BadValue, "disclosing personal data requires a Purpose header").WithField("Purpose")
-		}
-		if !r.who.HasRole(access.Compliance) {
-			return problem.New(problem.Forbidden, "disclosures require the role compliance").WithField("recipient")
-		}
-	}
-	return s.SendBundle(r.ctx, r.w, r.who, log, want, r.idem)
+	return s.SendBundle(r.ctx, r.w, r.who, log, &in, r.idem)
 }
 
 // SendBundle responds with an audit bundle, unless too many exports are already running.
-func (s *Server) SendBundle(ctx context.Context, w http.ResponseWriter, c access.Caller, log string, want auditlog.Range, idem *proposal.Idempotency) error {
+func (s *Server) SendBundle(ctx context.Context, w http.ResponseWriter, c access.Caller, log string, in *api.AuditRange, idem *proposal.Idempotency) error {
+	log, want, err := s.AuditLog.ParseRequest(c, log, in)
+	if err != nil {
+		return err
+	}
+
+	want.Files = s.Reporting
 	return s.withExportSlot(c.Tenant, func() error {
 		if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(exportTimeout)); err != nil {
 			return err
@@ -165,54 +143,6 @@ func (s *Server) withExportSlot(tenant string, do func() error) error {
 	}
 	defer s.exports.release(tenant)
 	return do()
-}
-
-// parseAuditRange validates and converts the requested range of a log.
-func parseAuditRange(in *api.AuditRange) (out auditlog.Range, err error) {
-	if in.From != nil && in.After != nil || in.To != nil && in.Before != nil {
-		return out, problem.New(problem.BadValue, "use either a size or a time, not both").WithField("from")
-	}
-	for _, f := range []struct {
-		name string
-		in   *int64
-	}{{"from", in.From}, {"to", in.To}} {
-		if f.in != nil && (*f.in < 0 || *f.in > audit.MaxSize) {
-			return out, problem.New(problem.BadValue, "%s must be a size of the log", f.name).WithField(f.name)
-		}
-	}
-	out.From, out.To, out.Names = in.From, in.To, opt.Value(in.Names)
-	if out.After, out.Before, err = parseTimeRange(in.After, in.Before); err != nil {
-		return out, err
-	}
-	if in.Nonce != nil {
-		if out.Nonce = *in.Nonce; !noncePattern.MatchString(out.Nonce) {
-			return out, problem.New(problem.BadValue, "the nonce must have 8 to 128 characters: letters, digits or any of _.+/=:-").WithField("nonce")
-		}
-	}
-	if in.Recipient != nil {
-		if out.Recipient, err = bundle.ParseRecipient(*in.Recipient); err != nil {
-			return out, problem.New(problem.BadValue, "%v", err).WithField("recipient")
-		}
-	}
-	if in.Sample != nil {
-		out.Sample, err = parseSampleRequest(in)
-	}
-	return out, err
-}
-
-func parseSampleRequest(in *api.AuditRange) (*sample.Request, error) {
-	hasRange := opt.Value(in.From) != 0 || in.To != nil || in.After != nil || in.Before != nil || in.Epoch != nil || in.Cluster != nil
-	switch {
-	case in.Recipient == nil:
-		return nil, problem.New(problem.BadValue, "a sample needs the auditor's key as its recipient").WithField("recipient")
-	case hasRange || in.Nonce != nil || in.DeletedTenant != nil:
-		return nil, problem.New(problem.BadValue, "the request for a sample sets the log, the range and the nonce, so leave those out").WithField("sample")
-	}
-	r, err := sample.ParseRequest(trust.PlainText([]byte(*in.Sample)))
-	if err != nil {
-		return nil, problem.New(problem.BadValue, "%v", err).WithField("sample").WithAdvice("ask the auditor to correct it")
-	}
-	return r, nil
 }
 
 func (s *Server) cosignAudit(r *request, in api.CosignRequest) (*api.Cosigned, error) {

@@ -19,7 +19,7 @@ export interface Job {
   request: Request;
 }
 
-export type FileKind = "state" | "report" | "disclosed" | "evidence" | "verdict" | "sample";
+export type FileKind = "state" | "report" | "disclosed" | "evidence" | "verdict" | "sample" | "secret" | "recipient";
 
 /** Outcome carries a verdict, and the files that the auditor can save. */
 export interface Outcome {
@@ -35,7 +35,7 @@ export interface Outcome {
 export interface Explained {
   headline: string;
   facts: { name: string; value: string }[];
-  verdict: { good: boolean; finding?: { meaning: string }; next?: string; proved?: string[]; notes?: string[] };
+  verdict: { good: boolean; origin?: string; to: number; root?: string; finding?: { meaning: string }; next?: string; proved?: string[]; notes?: string[] };
 }
 
 /** Failure means that there is no verdict. */

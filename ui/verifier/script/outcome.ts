@@ -1,6 +1,7 @@
 // Shows a verdict, its report and the files to save.
 import { byId, create } from "./dom.ts";
 import type { Explained, FileKind, Outcome, Request } from "./messages.ts";
+import { offerSample } from "./sample.ts";
 
 const part = (id: string): HTMLElement => byId(id, HTMLElement);
 
@@ -28,6 +29,7 @@ export function showOutcome(outcome: Outcome, request: Request): void {
     if (!outcome.files.sample) part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
   }
   addDownloads(outcome.files, request);
+  offerSample(verdict, outcome.files);
   if (outcome.files.report) addReport(outcome.files.report, {});
   if (outcome.files.sample) addReport(outcome.files.sample, outcome.evidence);
   part("outcome").className = verdict.good ? "good" : "bad";

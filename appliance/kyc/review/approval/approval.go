@@ -30,6 +30,8 @@ type Request struct {
 	WhyNot    string   // why the caller cannot approve it; empty if they can
 	Reasons   []string // of its case
 	facts     []string // about a held command
+	// IsOptional marks a version of a list that its importer could also activate alone.
+	IsOptional bool
 	// Position orders the requests by age. It does not change, and is short enough for a cursor.
 	Position string
 }
@@ -182,6 +184,9 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 		if err := found.add(waiting, nil); err != nil {
 			return err
 		}
+		if err := found.addListVersions(); err != nil {
+			return err
+		}
 		return found.addCases(ctx, allCases)
 	})
 }
@@ -211,12 +216,52 @@ func (c *collector) add(waiting []state.Pending, reasons []string) error {
 			Own:       own,
 			MayDecide: hasRole && c.may(spec.Approve),
 			Reasons:   reasons,
-			Position:  fmt.Sprintf("%016x%.8x", p.SinceNs, sha256.Sum256([]byte(spec.Name+" "+p.Object))),
+			Position:  positionOf(p),
 		}
 		request.WhyNot = whyNot(request, refusal)
 		c.all = append(c.all, request)
 	}
 	return nil
+}
+
+// addListVersions adds the versions that others have imported and left inactive, although they need no second person. Nobody is
+// screened against them until one of the officers acts.
+func (c *collector) addListVersions() error {
+	if !c.may(state.ProposedListVersion.Spec().Approve) {
+		return nil
+	}
+	lists, err := c.view.Lists(c.caller.Tenant)
+	if err != nil {
+		return err
+	}
+
+	for _, l := range lists {
+		w := l.Waiting
+		if w == nil || w.Second || w.ImportedBy.GetId() == c.caller.Client {
+			continue
+		}
+		p := state.Pending{
+			ID:       state.ListVersionProposalID(l),
+			Kind:     state.ProposedListVersion,
+			Proposal: &command.Proposal{By: w.ImportedBy, AtNs: w.ImportedNs},
+			Home:     l.Tenant,
+			Object:   l.Name,
+			Row:      l,
+			SinceNs:  w.ImportedNs,
+		}
+		c.all = append(c.all, Request{
+			Pending:    p,
+			By:         w.ImportedBy.GetId(),
+			MayDecide:  true,
+			IsOptional: true,
+			Position:   positionOf(p),
+		})
+	}
+	return nil
+}
+
+func positionOf(p state.Pending) string {
+	return fmt.Sprintf("%016x%.8x", p.SinceNs, sha256.Sum256([]byte(p.Kind.Spec().Name+" "+p.Object)))
 }
 
 // whyNot words what keeps the caller from approving, given the answer of the four-eyes check.

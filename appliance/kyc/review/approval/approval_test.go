@@ -1,6 +1,7 @@
 package approval_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -9,6 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/review/approval"
@@ -76,6 +78,27 @@ func TestWhoSeesAProposal(t *testing.T) {
 	} {
 		assert.Empty(t, approvalsOf(t, bank, caller), "the list of %s", caller.Client)
 	}
+}
+
+func TestImportedListWaitsForTheOtherOfficer(t *testing.T) {
+	bank := banktest.New(t)
+	upload, err := bank.Screening.NewUpload(bank.Officer)
+	require.NoError(t, err)
+	defer upload.Drop()
+	require.NoError(t, upload.Add(t.Context(), "peps.csv", strings.NewReader("id,type,name,category\n1,person,Wrong Name,pep\n")))
+	_, err = upload.Import(t.Context(), "peps", nil, nil)
+	require.NoError(t, err)
+
+	assert.Empty(t, approvalsOf(t, bank, bank.Officer), "the importer's list")
+	assert.Empty(t, approvalsOf(t, bank, bank.Reviewer), "a reviewer's list")
+	waiting := approvalsOf(t, bank, bank.SecondOfficer)
+	require.Len(t, waiting, 1, "the second officer's list")
+	assert.True(t, waiting[0].MayApprove(), "whether they may activate it")
+
+	_, err = bank.Approvals.Reject(t.Context(), bank.SecondOfficer, waiting[0].ID)
+	require.NoError(t, err)
+	_, err = bank.Screening.List(t.Context(), bank.Officer, "peps")
+	kyctest.WantProblem(t, err, problem.NotFound)
 }
 
 func TestListedVoteStaysSecret(t *testing.T) {

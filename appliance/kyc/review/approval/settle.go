@@ -49,6 +49,11 @@ func (s *Service) Reject(ctx context.Context, c access.Caller, id string) (Reque
 	if r.IsInCase() {
 		return r, onlyInItsPlace(r)
 	}
+	if r.IsOptional { // the state has no proposal to drop
+		p := &command.ActivateList{List: r.Object, Version: r.Row.(*command.List).Waiting.Id}
+		_, err = s.store.Propose(ctx, c, command.Type_DISCARD_LIST, p, nil, proposal.Event(c, audit.ListReject, "list", r.Object))
+		return r, err
+	}
 	_, err = s.store.Propose(ctx, c, command.Type_REJECT_PROPOSAL, &command.RejectProposal{Id: r.ID}, nil,
 		proposal.Event(c, audit.ConfigReject, "proposal", r.ID))
 	return r, err

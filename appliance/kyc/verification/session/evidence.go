@@ -67,80 +67,33 @@ func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (
 
 // Put stores evidence in a slot. A picture is streamed. The evidence is encrypted and on disk before the
 // command that refers to it is proposed.
-func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *command.Evidence, err error) {
+func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (*command.Evidence, error) {
 	row, err := s.store.Session(c.Tenant, up.Session)
 	if err != nil {
 		return nil, err
 	}
-	u, _, err := s.store.Subject(c.Tenant, row.Subject)
+	p, added, err := s.stage(ctx, c, row, up)
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.store.TenantKey(c.Tenant)
-	if err != nil {
-		return nil, err
-	}
-	in, err := s.openUpload(c, row, up)
-	if err != nil {
-		return nil, err
-	}
-	now := s.store.Now()
-	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: in.class, AddedNs: now.UnixNano()}
-	sum := sha256.New()
-	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), io.TeeReader(in, sum), in.most)
-	if errors.Is(err, blob.ErrTooLarge) {
-		return nil, tooLargeError(up.Slot, in.most)
-	}
-	if err != nil {
-		return nil, records.BlobProblem(err, up.Slot)
-	}
-	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
-	keep := false
-	defer func() {
-		if keep {
-			return
-		}
-		// Remove the orphaned blob. If that fails, the sweep collects it.
-		if left := s.store.Blobs.Remove(ref.Name); errors.Is(left, blob.ErrSync) {
-			err = errors.Join(err, left)
-		}
-	}()
-	digest := sum.Sum(nil)
-	if up.Digest != nil && !bytes.Equal(up.Digest, digest) {
-		return nil, problem.New(problem.DigestMismatch, "the body's SHA-256 does not match the Digest header").WithField("Digest")
-	}
-	// Key the hash with the tenant's key, so that the state does not reveal identical pictures.
-	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
-		return nil, err
-	}
-	added, err := records.EvidenceEvent(c, u, row, e, digest)
-	if err != nil {
-		return nil, err
-	}
-	glance := up.Slot == state.SlotSelfie && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
-	if c.Test == state.SpecimenTenant {
-		if err := s.recordSpecimen(ctx, c, row, e, glance); err != nil {
-			return nil, err
-		}
-	} else if glance || c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
-		s.precheck(ctx, c, row, e)
-	}
-	p := &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}
-	if state.IsReauthentication(row) {
-		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
-			return nil, err
-		}
-	}
+
 	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, p, nil, added)
-	if err != nil {
-		keep = !errors.As(err, new(*problem.Problem)) // the outcome is unknown, so the command may still refer to the blob
-		return nil, s.explainRefusal(c, up, err)
+	if errors.As(err, new(*problem.Problem)) {
+		return nil, s.abandon(s.explainRefusal(c, up, err), p.Evidence.Blob)
 	}
-	keep = a.Id == e.Id
+	if err != nil { // the outcome is unknown, so the command may still refer to the blob
+		return nil, err
+	}
+	if a.Id != p.Evidence.Id {
+		if err := s.abandon(nil, p.Evidence.Blob); err != nil {
+			return nil, err
+		}
+	}
 	s.jobs.NotifyChanged(row.Id)
 	if _, err := s.store.RemoveBlobs(a.Blobs); err != nil {
 		return nil, err
 	}
+
 	if row, err = s.store.Session(c.Tenant, row.Id); err != nil {
 		return nil, err
 	}
@@ -150,6 +103,76 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 		}
 	}
 	return nil, problem.New(problem.SessionClosed, "the evidence was replaced in the meantime")
+}
+
+// abandon removes blobs to which no command refers, and returns cause. The sweep collects what is left, so only a failing disk
+// adds an error.
+func (s *Service) abandon(cause error, blobs ...string) error {
+	for _, name := range blobs {
+		if left := s.store.Blobs.Remove(name); errors.Is(left, blob.ErrSync) {
+			return errors.Join(cause, left)
+		}
+	}
+	return cause
+}
+
+// stage stores and checks an upload, and returns the payload and the event that add it to its session.
+func (s *Service) stage(ctx context.Context, c access.Caller, row *command.Session, up Upload) (_ *command.AddEvidence, _ *command.Event, err error) {
+	u, _, err := s.store.Subject(c.Tenant, row.Subject)
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err := s.store.TenantKey(c.Tenant)
+	if err != nil {
+		return nil, nil, err
+	}
+	in, err := s.openUpload(c, row, up)
+	if err != nil {
+		return nil, nil, err
+	}
+	now := s.store.Now()
+	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: in.class, AddedNs: now.UnixNano()}
+	sum := sha256.New()
+	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), io.TeeReader(in, sum), in.most)
+	if errors.Is(err, blob.ErrTooLarge) {
+		return nil, nil, tooLargeError(up.Slot, in.most)
+	}
+	if err != nil {
+		return nil, nil, records.BlobProblem(err, up.Slot)
+	}
+	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+	defer func() {
+		if err != nil {
+			err = s.abandon(err, ref.Name)
+		}
+	}()
+	digest := sum.Sum(nil)
+	if up.Digest != nil && !bytes.Equal(up.Digest, digest) {
+		return nil, nil, problem.New(problem.DigestMismatch, "the body's SHA-256 does not match the Digest header").WithField("Digest")
+	}
+	// Key the hash with the tenant's key, so that the state does not reveal identical pictures.
+	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
+		return nil, nil, err
+	}
+	added, err := records.EvidenceEvent(c, u, row, e, digest)
+	if err != nil {
+		return nil, nil, err
+	}
+	glance := up.Slot == state.SlotSelfie && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
+	if c.Test == state.SpecimenTenant {
+		if err := s.recordSpecimen(ctx, c, row, e, glance); err != nil {
+			return nil, nil, err
+		}
+	} else if glance || c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
+		s.precheck(ctx, c, row, e)
+	}
+	p := &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}
+	if state.IsReauthentication(row) {
+		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
+			return nil, nil, err
+		}
+	}
+	return p, added, nil
 }
 
 // checkFormat returns the media type of a file that begins with head, and its size limit in bytes. declared is the

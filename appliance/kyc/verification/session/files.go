@@ -1,9 +1,7 @@
 package session
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -69,26 +67,8 @@ func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files [
 		return "", err
 	}
 	missing := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return state.EvidenceIn(row, f.Slot) != nil })
-	return made.Id, s.Complete(ctx, c, made.Id, missing)
-}
-
-// Complete stores files that CheckFile has accepted, and submits the session unless it waits for another picture or
-// was submitted already. The session's state tells which.
-func (s *Service) Complete(ctx context.Context, c access.Caller, session string, files []File) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
-	defer cancel()
-	for _, f := range files {
-		if _, err := s.Put(ctx, c, Upload{Session: session, Slot: f.Slot, Body: bytes.NewReader(f.Data), Chip: f.Chip}); err != nil {
-			return err
-		}
+	if len(missing) == 0 {
+		return made.Id, s.submitIfComplete(ctx, c, made.Id)
 	}
-	row, err := s.store.Session(c.Tenant, session)
-	if err != nil || row.State != state.Collecting {
-		return err
-	}
-	err = s.SubmitAdmitted(ctx, c, session)
-	if errors.Is(err, problem.New(problem.EvidenceMissing, "")) || errors.Is(err, problem.New(problem.SessionClosed, "")) {
-		return nil
-	}
-	return err
+	return made.Id, s.Complete(ctx, c, made.Id, Handover{Files: missing}, nil)
 }

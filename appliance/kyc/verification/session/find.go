@@ -103,6 +103,14 @@ func (s *Service) Find(ctx context.Context, c access.Caller, q Query) (found []*
 	return found, last, nil
 }
 
+// CountWaiting returns how many sessions wait for the caller, as far as this node knows. It needs no quorum.
+func (s *Service) CountWaiting(c access.Caller) (int, error) {
+	all, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) {
+		return v.WaitingSessions(c.Tenant, state.SessionRange{}, maxScanned)
+	})
+	return len(slices.DeleteFunc(all, func(row *command.Session) bool { return !c.Reaches(row) })), err
+}
+
 // selectScanner returns a function that reads the next viewBatch sessions of a range, using the most
 // selective index.
 func (s *Service) selectScanner(tenant string, q *Query) (func(*state.View, state.SessionRange) ([]*command.Session, error), error) {

@@ -94,7 +94,8 @@ func (s *Service) hasChallenge(c access.Caller, row *command.Session) bool {
 	}
 	from := records.Origin(row)
 	from.IsFromBank = p.HasSafeDefaults && c.Authn != access.ByTicket
-	return row.Challenge.GetDraws() > 0 || p.Settings.Capture.RequireChallenge || p.Presence.Least(from) == ruleset.PresenceChallenge
+	isRequired := p.Settings.Capture.RequireChallenge && !from.IsFromBank
+	return row.Challenge.GetDraws() > 0 || isRequired || p.Presence.Least(from) == ruleset.PresenceChallenge
 }
 
 func verdictOf(c measurement.SelfieCheck) *verdict {

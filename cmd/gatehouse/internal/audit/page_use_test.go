@@ -13,8 +13,11 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
@@ -106,6 +109,16 @@ func TestPageInUse(t *testing.T) {
 		b.verify("headline", "Good: 7 records", "What this proves", "What this does not prove", "Rules, settings and lists in force")
 		b.accessible("good")
 		state := b.download("state", "seen.state")
+
+		b.Run(`document.getElementById("asking").open = true; ask.first_day.value = "2026-07-01"; ask.last_day.value = "2026-09-30"`)
+		b.Click("#write-request")
+		b.accessible("asking")
+		request, err := sample.ParseRequest(b.download("request", "request.txt"))
+		must(t, err)
+		secret, err := bundle.ParseSecret(string(b.saved("secret")))
+		must(t, err)
+		assert.EqualValues(t, 7, request.Events, "the request's checkpoint")
+		assert.Equal(t, secret.Recipient().String()+"\n", string(b.saved("recipient")), "the public key")
 
 		b.Choose("#bundle", "next.ekab", read(t, dir, "next.ekab"))
 		b.Until(`!document.body.innerText.includes("Good:") && !document.getElementById("report").innerText`)
