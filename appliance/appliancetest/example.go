@@ -259,9 +259,16 @@ func (c *Client) PrepareList(t testing.TB, r access.Route) (version string) {
 	t.Helper()
 	// The versions differ in a remark, which needs no four-eyes approval.
 	text := "id,type,name,position\nw-2,vessel,Utopia Star,\nw-1,organisation,Utopia Trading,a"
-	for _, step := range map[string][]string{"activateList": {"import"}, "undoList": {"import", "activate", "import", "activate"},
-		"discardList": {"import"},
-		"removeList":  {"import"}, "addListEntry": {"import"}, "changeListEntry": {"import"}, "removeListEntry": {"import"}}[r.Operation] {
+	steps := map[string][]string{
+		"activateList":    {"import"},
+		"undoList":        {"import", "activate", "import", "activate"},
+		"discardList":     {"import"},
+		"removeList":      {"import"},
+		"addListEntry":    {"import"},
+		"changeListEntry": {"import"},
+		"removeListEntry": {"import"},
+	}
+	for _, step := range steps[r.Operation] {
 		if step == "import" {
 			form := Form(t, Part{Name: "file", Kind: "text/csv", Bytes: []byte(text + "\n")}, Part{Name: "list", Bytes: []byte(strings.ToLower(r.Operation))})
 			version = c.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")

@@ -57,19 +57,19 @@ func TestAuditorsGuide(t *testing.T) {
 	}
 	guide := string(readFile(t, "../../docs/audit/guide.md"))
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(guide, -1)
-	if len(blocks) != 5 { // the first needs a release
+	if len(blocks) != 4 { // the first needs a release
 		t.Fatalf("the guide has %d blocks of commands", len(blocks))
 	}
-	end := regexp.MustCompile(`from size 0 to (\d+)`).FindStringSubmatch(shell(blocks[1][1] + blocks[2][1]))
+	end := regexp.MustCompile(`from size 0 to (\d+)`).FindStringSubmatch(shell(blocks[1][1]))
 	if end == nil {
 		t.Fatal("the first verdict has no range")
 	}
-	shell(blocks[3][1], "END="+end[1])
+	shell(blocks[2][1], "END="+end[1])
 
 	events := shell(strings.Replace(regexp.MustCompile("`(tar -xOf.*?SESSION)`").FindStringSubmatch(guide)[1], "SESSION", session, 1))
 	members := unpackTar(t, readFile(t, dir+"/q3.ekab"))
 	reports := []string{string(readFile(t, dir+"/q3.html")), string(members[len(members)-1].body)}
-	hashes := regexp.MustCompile(`[0-9a-f]{64}`).FindAllString(shell(blocks[4][1]), -1)
+	hashes := regexp.MustCompile(`[0-9a-f]{64}`).FindAllString(shell(blocks[3][1]), -1)
 	facts := []string{`"rules_sha256":"`, `"rules_sha256":"`, `"default_rules_sha256":"`, `"mandatory_rules_sha256":"`,
 		`"settings_sha256":"`, `"settings_sha256":"`,
 		`"content_un":"sha256:`, `"content_ofac-sdn":"sha256:`, `"content_watch":"salted-sha256:`}

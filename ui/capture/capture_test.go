@@ -33,7 +33,8 @@ func fullView(s State) *View {
 		HasDocument: true, HasSelfie: true, HasChallenge: true, Expires: 20 * time.Minute,
 		Terms: Terms{Version: "1", Text: "I agree that my biometric data is used to confirm my identity. See https://bank.test/privacy."},
 		Links: Links{Page: "/page", Start: "/start", Consent: "/consent", Upload: "/upload", Submit: "/submit", Move: "/move", Staff: "/staff",
-			Decline: "/decline", Resume: "/resume", Extend: "/extend", Challenge: "/challenge", Return: "/return"}}
+			Resume: "/resume", Extend: "/extend", Challenge: "/challenge", Return: "/return"}}
+	v.Links.Decline = "/decline"
 	if s == Back || s == Challenge {
 		v.Links.Skip = "/skip"
 	}

@@ -110,7 +110,7 @@ func TestAuditorsEngagements(t *testing.T) {
 		o.Now = n.Clock.Now()
 		outcome, err := auditor.Verify(t.Context(), bytes.NewReader([]byte(file.want(t, 200).page)), auditor.Options{Options: o})
 		require.NoError(t, err)
-		require.True(t, outcome.Good, "%s %v", outcome.Headline(), outcome.Facts())
+		require.True(t, outcome.Good, "the verdict must be good: %s %v", outcome.Headline(), outcome.Facts())
 		return outcome
 	}
 	kept := &trust.AuditorState{}

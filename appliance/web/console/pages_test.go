@@ -108,8 +108,15 @@ func TestPlatformPagesInBrowser(t *testing.T) {
 func TestHomePageOfEachRole(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	homes := map[access.Role]string{access.PlatformAdmin: "cluster", access.TenantAdmin: "overview", access.Operator: "waiting",
-		access.Reviewer: "queue", access.Compliance: "queue", access.Auditor: "overview", access.Monitor: "overview"}
+	homes := map[access.Role]string{
+		access.PlatformAdmin: "cluster",
+		access.TenantAdmin:   "overview",
+		access.Operator:      "waiting",
+		access.Reviewer:      "queue",
+		access.Compliance:    "queue",
+		access.Auditor:       "overview",
+		access.Monitor:       "overview",
+	}
 	for _, role := range access.Roles() {
 		a := newUser(t, n, n.Home, string(role), role).get(t, "/console").want(t, 303)
 		assert.Equal(t, "/console/"+homes[role], a.header.Get("Location"), "home page of the role %s", role)

@@ -103,14 +103,18 @@ Example:
   gatehouse lists activate ofac-sdn`,
 		Idempotent: true, Run: cli.Online(runListsActivate, describeList),
 	}, {
-		Name: "lists discard", Args: "LIST [VERSION]", Online: true, Summary: "discard the pending version of a list",
+		Name:    "lists discard",
+		Args:    "LIST [VERSION]",
+		Online:  true,
+		Summary: "discard the pending version of a list",
 		Manual: `
 Deletes a version that was imported by mistake. The active version stays. A list that has
 no other version is removed.
 
 Example:
   gatehouse lists discard watch`,
-		Idempotent: true, Run: cli.Online(runListsDiscard, describeDiscardedList),
+		Idempotent: true,
+		Run:        cli.Online(runListsDiscard, describeDiscardedList),
 	}, {
 		Name: "lists undo", Args: "LIST [VERSION]", Online: true, Summary: "reactivate the previous version of a list",
 		Manual: `
