@@ -61,7 +61,6 @@ type Case struct {
 	Questions             []Question
 	Outcomes              []Answer // those that need no answers
 	Retakes               []Retake
-	Seen                  string // the case's version when it was shown
 
 	Kind            SessionKind
 	AlertsOf        string // the detached session whose alerts these are

@@ -192,7 +192,6 @@ type Erasure struct {
 	Held, Active               bool     // under a legal hold; the bank's customer at present
 	Kept                       string   // retention periods, if any
 	Reasons                    []Option
-	Seen                       string // the open cases and findings that the page warns of
 
 	Others   []api.OtherRecord // that share a face or a document, and stay
 	Searched bool              // the search for them has worked

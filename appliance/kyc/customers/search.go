@@ -76,17 +76,17 @@ func (s *Service) Search(ctx context.Context, c access.Caller, text string) (*Ma
 	return out, err
 }
 
-// SearchAmong returns those of the subjects that Search would find. It records the access in the audit log only if
-// it finds nobody; otherwise the caller does so by getting their Labels.
-func (s *Service) SearchAmong(ctx context.Context, c access.Caller, list, text string, subjects []string) (directory.Result, error) {
+// SearchAmong is like directory.Directory.SearchAmong. It records the access in the audit log only if it finds nothing; otherwise
+// the caller does so by getting their Labels.
+func (s *Service) SearchAmong(ctx context.Context, c access.Caller, list, text string, among map[string][]string) ([]string, directory.Result, error) {
 	if !maySeeNames(c) {
-		return directory.Result{}, problem.New(problem.Forbidden, "only reviewers and compliance can search for customers")
+		return nil, directory.Result{}, problem.New(problem.Forbidden, "only reviewers and compliance can search for customers")
 	}
-	r, err := s.Directory.SearchAmong(ctx, c.Tenant, text, subjects)
+	sessions, r, err := s.Directory.SearchAmong(ctx, c.Tenant, text, among)
 	if err == nil && r.Total == 0 {
 		err = s.auditLabels(ctx, c, list, 0)
 	}
-	return r, err
+	return sessions, r, err
 }
 
 // addExactReference puts the people whose reference is text first. The state finds them, also while the index is being built.

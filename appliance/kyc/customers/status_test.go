@@ -174,7 +174,8 @@ func TestAccountOfACustomerOpensNoCase(t *testing.T) {
 func TestSearchShowsTheVictimAndNotHerImpostor(t *testing.T) {
 	b := banktest.New(t)
 	victim := b.Onboard("K-1", emeka)
-	b.Reject(b.Officer, b.Onboard("K-1", rafael), "not_established")
+	impostor := b.Onboard("K-1", rafael)
+	b.Reject(b.Officer, impostor, "not_established")
 
 	found, err := b.Subjects.Search(t.Context(), b.Officer, emeka.Surname)
 	require.NoError(t, err)
@@ -185,9 +186,15 @@ func TestSearchShowsTheVictimAndNotHerImpostor(t *testing.T) {
 	require.NoError(t, err)
 	assert.Empty(t, found.Customers, "matches of his name")
 
-	cases, err := b.Subjects.SearchAmong(t.Context(), b.Officer, "queue", rafael.Surname, []string{victim.Subject})
+	among := map[string][]string{victim.Subject: {victim.Id, impostor.Id}}
+	for _, text := range []string{rafael.Surname, rafael.Birth, rafael.Number} {
+		cases, _, err := b.Subjects.SearchAmong(t.Context(), b.Officer, "queue", text, among)
+		require.NoError(t, err)
+		assert.Equal(t, []string{impostor.Id}, cases, "the cases that %q finds", text)
+	}
+	cases, _, err := b.Subjects.SearchAmong(t.Context(), b.Officer, "queue", "K-1", among)
 	require.NoError(t, err)
-	assert.Equal(t, []string{victim.Subject}, cases.Subjects, "matches of his name among the cases")
+	assert.Len(t, cases, 2, "the cases that her reference finds")
 }
 
 func TestStatusIsTheSameBeforeAndAfterTheMigration(t *testing.T) {

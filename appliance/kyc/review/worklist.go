@@ -46,8 +46,8 @@ type Filter struct {
 	Priority      int
 	Order         string
 	Offset, Limit int
-	// Search returns those of the subjects that are wanted.
-	Search func(subjects []string) ([]string, error)
+	// Search returns the wanted ones among the cases' sessions, which it gets by their subjects.
+	Search func(among map[string][]string) ([]string, error)
 }
 
 // Worklist is a page of the cases that match a Filter.
@@ -238,15 +238,15 @@ func (w *Worklist) keepBranch(v *state.View, branch string, first int) (err erro
 }
 
 // keepFound drops the cases of the customers whom search does not find.
-func (w *Worklist) keepFound(search func([]string) ([]string, error)) error {
-	subjects := make([]string, len(w.Cases))
-	for i, c := range w.Cases {
-		subjects[i] = c.Subject
+func (w *Worklist) keepFound(search func(map[string][]string) ([]string, error)) error {
+	among := map[string][]string{}
+	for _, c := range w.Cases {
+		among[c.Subject] = append(among[c.Subject], c.Session)
 	}
-	found, err := search(subjects)
+	found, err := search(among)
 	slices.Sort(found)
 	w.Cases = slices.DeleteFunc(w.Cases, func(c *Case) bool {
-		_, is := slices.BinarySearch(found, c.Subject)
+		_, is := slices.BinarySearch(found, c.Session)
 		return !is
 	})
 	return err

@@ -55,7 +55,7 @@ func (v *requestContext) searchAudit(p *ui.Audit, in url.Values) error {
 	if q.Action != "" && !audit.Action(q.Action).Valid() {
 		return problem.New(problem.BadValue, "unknown action %.40q", q.Action).WithField("action")
 	}
-	if q.After, q.Before, err = parseDays(p.After, p.Before); err != nil {
+	if q.After, q.Before, err = v.parseDays(p.After, p.Before); err != nil {
 		return err
 	}
 	if below := in.Get("below"); below != "" {
@@ -177,7 +177,7 @@ func (v *requestContext) exportAudit() error {
 	if err != nil {
 		return err
 	}
-	after, before, err := parseDays(v.typed("after"), v.typed("before"))
+	after, before, err := v.parseDays(v.typed("after"), v.typed("before"))
 	if err != nil {
 		return err
 	}

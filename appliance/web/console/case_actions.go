@@ -50,7 +50,7 @@ func (v *requestContext) correctCase() error {
 // showReopened leads to a case that the user has just opened, and claims it if the form says so.
 func (v *requestContext) showReopened(c *review.Case, done string) error {
 	if v.r.PostForm.Get("then") == "take" {
-		_, _ = v.Reviews.Claim(v.ctx(), v.who, c.ID, nil) // if that fails, the page says who has it, or offers it
+		_, _ = v.Reviews.Claim(v.ctx(), v.who.Unconditional(), c.ID, nil) // if that fails, the page says who has it, or offers it
 	}
 	v.keepInput("note")
 	return v.redirect("/console/cases/"+c.ID, "done", done)
@@ -70,6 +70,9 @@ func (v *requestContext) withdrawVote() error {
 func (v *requestContext) enterIdentity() error {
 	of := v.r.PathValue("case")
 	typed := records.Identity{Name: v.typed("name"), Birth: directory.ISODate(v.typed("birth_date")), Number: v.typed("document_number")}
+	if err := v.checkTypedNote(of); err != nil {
+		return err
+	}
 	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, v.idem) })
 	switch {
 	case err != nil:
@@ -87,6 +90,14 @@ func (v *requestContext) enterIdentity() error {
 
 func identityFields() []string { return []string{"name", "birth_date", "document_number"} }
 
+// checkTypedNote returns the error that saveTypedNote would, before the step that the note goes with.
+func (v *requestContext) checkTypedNote(of string) error {
+	if v.typed("note") == "" {
+		return nil
+	}
+	return v.Reviews.CheckNote(v.ctx(), v.who, of, v.r.PostForm.Get("note"))
+}
+
 // saveTypedNote saves the note of the decision's form, if there is one, when the case leaves the user's hands.
 func (v *requestContext) saveTypedNote(of string) error {
 	note := v.r.PostForm.Get("note")
@@ -95,7 +106,7 @@ func (v *requestContext) saveTypedNote(of string) error {
 	}
 	idem, err := v.stepKey("note")
 	if err == nil {
-		_, err = v.Reviews.AddNote(v.ctx(), v.who, of, note, idem)
+		_, err = v.Reviews.AddNote(v.ctx(), v.who.Unconditional(), of, note, idem)
 	}
 	return err
 }
@@ -127,6 +138,9 @@ func (v *requestContext) addAssignees(p *ui.Case, c *review.Case) error {
 // assignCase assigns a case. A note in the same form is saved too, so that it goes along with the case.
 func (v *requestContext) assignCase() error {
 	of := v.r.PathValue("case")
+	if err := v.checkTypedNote(of); err != nil {
+		return err
+	}
 	c, err := v.Reviews.Assign(v.ctx(), v.who, of, v.r.PostForm.Get("assignee"), v.idem)
 	if err == nil {
 		err = v.saveTypedNote(of)

@@ -30,7 +30,7 @@ func (v *requestContext) decideCase() error {
 	}
 	done, reason := v.submittedDecision()
 	if done == reject && in.Has("blocklist") {
-		if err := v.checkBlockOnReject(of); err != nil {
+		if err := v.Reviews.CheckBlocking(v.ctx(), v.who, of, reason, v.Faces); err != nil {
 			return err
 		}
 	}
@@ -38,11 +38,15 @@ func (v *requestContext) decideCase() error {
 	if err != nil {
 		return err
 	}
+	v.who.Seen = nil // the rest follows from the decision, whatever that has set off
 	if c.State == state.CaseOpen && (done == approve || done == reject) {
 		done = "voted"
 	}
 	if c.NotJoined != "" {
 		done = "apart"
+	}
+	if done == "voted" && reason != "" && in.Has("blocklist") {
+		done = "disputed"
 	}
 	if done == reject && in.Has("blocklist") {
 		// The note stays with the case: it may name the person, and the entry outlives their erasure.
@@ -83,29 +87,6 @@ func (v *requestContext) checkNothingPending() error {
 			continue
 		}
 		return problem.New(problem.BadValue, "%s", text).WithField(field).WithHeading("The case was not decided")
-	}
-	return nil
-}
-
-// checkBlockOnReject returns an error if the user could reject a case but not block its face, so that the form is
-// never carried out by half.
-func (v *requestContext) checkBlockOnReject(of string) error {
-	if !v.mayOpen("blockFace") { // any reviewer can send the decision's form
-		return problem.New(problem.Forbidden, "adding a face to the blocklist requires the role compliance").
-			WithAdvice("the case is unchanged: send the decision without the blocklist")
-	}
-	c, err := v.Reviews.Get(v.ctx(), v.who, of)
-	if err != nil {
-		return err
-	}
-	s, err := v.Sessions.Get(v.ctx(), v.who, c.Session)
-	switch {
-	case err != nil:
-		return err
-	case c.Monitoring && !hasFaceToBlock(s.Session):
-		return problem.New(problem.BadValue, "a monitored customer has no face to block").WithField("blocklist")
-	case isFirstOfTwo(c):
-		return problem.New(problem.BadValue, "a face can be blocked only with the second decision").WithField("blocklist")
 	}
 	return nil
 }
@@ -156,18 +137,20 @@ func (v *requestContext) applyDecision(of, decision, reason string) (*review.Cas
 	return nil, problem.New(problem.BadValue, "answer every question, or choose another outcome").WithField("outcome")
 }
 
-// whileClaimed runs an action on a claimed case. If the claim has expired, it runs the action again under a new one,
-// provided that nobody else has claimed the case and it is unchanged since the user loaded it.
+// whileClaimed runs an action on a claimed case. If the claim has expired, it runs the action again under a new one. That claim is
+// taken even if the case has changed, so that the page can show the form again.
 func whileClaimed[T any](v *requestContext, of string, do func() (*T, error)) (*T, error) {
-	if out, err := do(); !errors.Is(err, problem.New(problem.NotClaimed, "")) {
+	out, err := do()
+	hasChanged := errors.Is(err, problem.New(problem.Changed, ""))
+	if !hasChanged && !errors.Is(err, problem.New(problem.NotClaimed, "")) {
 		return out, err
 	}
-	c, err := v.Reviews.Claim(v.ctx(), v.who, of, nil)
-	if err != nil {
+	_, unclaimed := v.Reviews.Claim(v.ctx(), v.who.Unconditional(), of, nil)
+	switch {
+	case hasChanged:
 		return nil, err
-	}
-	if caseRevision(c) != v.r.PostForm.Get("seen") {
-		return nil, problem.New(problem.CaseClosed, "the case has changed since you opened it").WithAdvice("look at it again, then decide")
+	case unclaimed != nil:
+		return nil, unclaimed
 	}
 	return do()
 }
@@ -176,9 +159,10 @@ func whileClaimed[T any](v *requestContext, of string, do func() (*T, error)) (*
 func caseFlash(done, of string) string {
 	text := map[string]string{approve: "was approved.", reject: "was rejected.", escalate: "was escalated to compliance.",
 		"blocked": "was rejected, and the face is on the blocklist.", "assigned": "was assigned.",
-		askAgain: "waits for new pictures, and comes back with them.",
-		"apart":  "was approved, but no records were joined. A hold or an erasure must name each separate customer.",
-		"voted":  "has your decision, but is still open. Another person must decide, too."}[done]
+		askAgain:   "waits for new pictures, and comes back with them.",
+		"apart":    "was approved, but no records were joined. A hold or an erasure must name each separate customer.",
+		"disputed": "has your decision, but the first reviewer disagrees. Compliance decides, and the face is not on the blocklist.",
+		"voted":    "has your decision, but is still open. Another person must decide, too."}[done]
 	if text == "" || id.Check(id.Case, of) != nil {
 		return ""
 	}

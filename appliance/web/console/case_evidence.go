@@ -54,7 +54,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		p.Identity = ui.Identity(e.Identity)
 		read.name, read.born, read.document = appendDistinct(read.name, e.Name), appendDistinct(read.born, e.Birth), appendDistinct(read.document, e.Number)
 	}
-	applicant := &facesOf{Session: s, purpose: v.who.Purpose, role: "Applicant", who: records.Identity(p.Identity)}
+	applicant := &facesOf{dayText: v.dayText, Session: s, purpose: v.who.Purpose, role: "Applicant", who: records.Identity(p.Identity)}
 	applicant.who.Name = p.Name
 	if c.Monitoring {
 		applicant.role, p.Applicant.Undone = "Customer", undoneNotice(s.Session)
@@ -329,7 +329,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		return nil, nil, err
 	}
 	o.Name = cmp.Or(label.Name, o.Name)
-	faces := &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}
+	faces := &facesOf{dayText: v.dayText, Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}
 	if theirs.Customer != nil || this.Customer != nil { // a monitoring record has no fields of a document
 		a, b := documentPerson(this), documentPerson(theirs)
 		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: ui.Day(a.born), Other: ui.Day(b.born)},

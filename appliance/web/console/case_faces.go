@@ -18,6 +18,7 @@ type facesOf struct {
 	*session.Session
 	who                 records.Identity
 	purpose, role, link string
+	dayText             func(ns int64) string
 }
 
 // hasCrop reports whether a face can be cut from a session's pictures. view is faceView or portraitView.
@@ -59,11 +60,11 @@ func (f *facesOf) face(view string) (ui.Face, bool) {
 	}
 	switch {
 	case state.HasImportedPictures(f.Session.Session):
-		what += ", imported on " + timeFromNs(f.Imported.FaceNs).UTC().Format(ui.DayLayout)
+		what += ", imported on " + f.dayText(f.Imported.FaceNs)
 	case state.IsMonitoring(f.Session.Session):
 		what += " from an import that was undone or corrected"
 	default:
-		what += " of " + timeFromNs(f.SubmittedNs).UTC().Format(ui.DayLayout)
+		what += " of " + f.dayText(f.SubmittedNs)
 	}
 	out.Lines = append(out.Lines, what)
 	return out, hasCrop(f.Session.Session, view)

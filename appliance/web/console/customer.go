@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review/wording"
@@ -128,7 +130,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
-	p.Relation, p.ScreenedLists = relationshipText(u), u.LastScreened.Lists
+	p.Relation, p.ScreenedLists = v.relationshipText(u), u.LastScreened.Lists
 	p.Findings = v.findingViews(u)
 	p.Held = u.Held
 	why, err := v.Screening.NotScreened(v.who.Tenant)
@@ -170,15 +172,15 @@ func (v *requestContext) addBlocklist(p *ui.Customer) error {
 }
 
 // relationshipText describes the relationship that the bank has reported, or returns "".
-func relationshipText(u *customers.Profile) string {
+func (v *requestContext) relationshipText(u *customers.Profile) string {
 	if u.Person.Relationship == "" {
 		return ""
 	}
 	if ns := u.Person.RelationshipNs; u.Person.Relationship == state.RelationshipActive && ns == u.Monitoring.GetImported().GetActiveNs() {
-		return "Existing customer, imported on " + timeFromNs(ns).Format(ui.DayLayout)
+		return "Existing customer, imported on " + v.dayText(ns)
 	}
 	return map[string]string{state.RelationshipActive: "Customer since ", state.RelationshipEnded: "Relationship ended on "}[u.Person.Relationship] +
-		timeFromNs(u.Person.RelationshipNs).Format(ui.DayLayout)
+		v.dayText(u.Person.RelationshipNs)
 }
 
 func identitySource(u *customers.Profile) string {
@@ -267,7 +269,11 @@ func (v *requestContext) exportCustomer() error {
 }
 
 func (v *requestContext) setRelationship() error {
-	since, err := parseDay("since", v.r.PostForm.Get("since"))
+	at := calendar.Zone.Start
+	if v.typed("state") == state.RelationshipEnded { // retention must not begin before the day is over
+		at = func(zone calendar.Zone, date time.Time) time.Time { return zone.Latest(date, v.Now()) }
+	}
+	since, err := v.parseDay("since", v.r.PostForm.Get("since"), at)
 	if err == nil && v.r.PostForm.Get("state") == state.RelationshipEnded && v.r.PostForm.Get("confirm") == "" {
 		err = problem.New(problem.BadValue, "confirm that the retention periods may begin").WithField("confirm")
 	}

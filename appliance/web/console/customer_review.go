@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/ruleset"
@@ -90,7 +91,7 @@ func ratingOptions(r *customers.Record) []ui.Option {
 }
 
 func (v *requestContext) reviewCustomer() error {
-	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
+	next, err := calendar.ParseDate("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
 		_, err = v.Subjects.RecordReview(v.ctx(), v.who, v.r.PathValue("subject"), v.r.PostForm.Get("note"), next, v.idem)
 	}
@@ -98,7 +99,7 @@ func (v *requestContext) reviewCustomer() error {
 }
 
 func (v *requestContext) rateCustomer() error {
-	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
+	next, err := calendar.ParseDate("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
 		_, err = v.Subjects.Rate(v.ctx(), v.who, v.r.PathValue("subject"), v.r.PostForm.Get("rating"), v.r.PostForm.Get("reason"), next, v.idem)
 	}

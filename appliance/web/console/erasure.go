@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
@@ -37,11 +36,6 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	if u.Periods != nil {
 		p.Kept = periodsText(u.Periods)
 	}
-	for _, c := range p.OpenCases {
-		if p.Seen += c.ID; c.Alert {
-			p.Seen += "!"
-		}
-	}
 	history, err := v.Reviews.HistoryOf(v.who, u.Id)
 	if err != nil && !u.Damaged { // a damaged record must still be erasable
 		return nil, err
@@ -53,12 +47,8 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 		}
 	}
 	addConfirmedFindings(p, u.Findings)
-	p.Seen += strings.Repeat("*", len(p.Findings))
 	if p.Identities, err = v.identitiesOf(u.Id); err != nil {
 		return nil, err
-	}
-	if n := len(p.Identities); n > 1 {
-		p.Seen += strings.Repeat("+", n)
 	}
 	p.Others, p.Searched = v.Subjects.OtherRecords(v.ctx(), v.who, u.Id)
 	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
@@ -117,9 +107,6 @@ func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	switch {
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
-	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give
-		return problem.New(problem.BadValue, "the open cases, findings or identities of this customer have changed, so nothing was erased").
-			WithField("confirm").WithAdvice("read the warnings, and confirm again")
 	}
 	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))
 	return err

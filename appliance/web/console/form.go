@@ -43,10 +43,11 @@ func (v *requestContext) submit() error {
 		return v.ask(question)
 	}
 	var err error
-	if v.idem, err = v.stepKey(""); err != nil {
+	v.idem, err = v.stepKey("")
+	if err := cmp.Or(err, v.takeSeen()); err != nil {
 		return err
 	}
-	return v.serve()
+	return v.blameChange(v.serve())
 }
 
 // parseForm reads the form into v.form and v.r.PostForm. The handler of an upload reads the files, and what follows them, itself.
@@ -112,8 +113,10 @@ func (v *requestContext) completeForms(page []byte) []byte {
 		key = cmp.Or(v.typed("key"), key)
 	}
 	p := form.Page{
-		Address:  v.pageAddress(),
-		Hidden:   func(string) []form.Field { return []form.Field{{Name: "key", Value: key}} },
+		Address: v.pageAddress(),
+		Hidden: func(action string) []form.Field {
+			return []form.Field{{Name: "key", Value: key}, {Name: "seen", Value: v.seen(action)}}
+		},
 		Inputs:   v.inputs,
 		Mistakes: v.mistakes,
 		Seal:     v.sealFile,

@@ -99,6 +99,7 @@ func (v *requestContext) showPage(address string) error {
 	again.isShownAgain = true
 	again.who.Route = page.Method + " " + page.Path
 	again.who.Purpose = ""
+	again.who.Seen = nil
 	again.r = (&http.Request{Method: page.Method, URL: u, Host: v.r.Host, Header: v.r.Header, RemoteAddr: v.r.RemoteAddr}).WithContext(v.ctx())
 	for name, value := range parameters {
 		again.r.SetPathValue(name, value)
@@ -110,7 +111,12 @@ func (v *requestContext) showPage(address string) error {
 }
 
 // serve runs the route's handler.
-func (v *requestContext) serve() error { return v.pages[v.operation].serve(v) }
+func (v *requestContext) serve() error {
+	if err := v.readVersions(); err != nil {
+		return err
+	}
+	return v.pages[v.operation].serve(v)
+}
 
 // isRefused reports whether the page is shown for a refusal of a kind.
 func (v *requestContext) isRefused(kind problem.Kind) bool {

@@ -135,6 +135,9 @@ func (p *person) post(t testing.TB, path string, form url.Values, headers ...str
 	if !form.Has("key") {
 		form.Set("key", t.Name()+time.Now().String())
 	}
+	if !form.Has("seen") {
+		form.Set("seen", "none") // as from a page that shows no object
+	}
 	a := p.send(t, "POST", path, form, headers...)
 	if a.asksFirst() {
 		form = maps.Clone(form)
@@ -157,7 +160,12 @@ func (p *person) send(t testing.TB, method, path string, form url.Values, header
 
 func (p *person) upload(t testing.TB, method, path string, body *appliancetest.Body, headers ...string) *response {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), method, "https://"+p.node.Address()+path, bytes.NewReader(body.Bytes))
+	content := body.Bytes
+	_, boundary, isMultipart := strings.Cut(body.Kind, "boundary=")
+	if isMultipart && !regexp.MustCompile(`name="(seen|form\.page)"`).Match(content) { // made up, as post does it
+		content = append([]byte("--"+boundary+"\r\nContent-Disposition: form-data; name=\"seen\"\r\n\r\nnone\r\n"), content...)
+	}
+	r, err := http.NewRequestWithContext(t.Context(), method, "https://"+p.node.Address()+path, bytes.NewReader(content))
 	require.NoError(t, err)
 	if body.Kind != "" {
 		r.Header.Set("Content-Type", body.Kind)

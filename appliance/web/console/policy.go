@@ -327,7 +327,7 @@ func (v *requestContext) switchView(d *policyDraft, asText bool) error {
 
 // handleDraft passes the form's draft to do, with the revision that the user has seen.
 func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policyDraft, seen uint64) error) error {
-	seen, err := v.policyNumber("seen")
+	seen, err := v.policyNumber("revision")
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func TestSettingsEffects(t *testing.T) {
 	add("url", address+"/own").want(t, 409).hasText(t, "already exists", `name="duplicate"`)
 	addApproved("url", address+"/own", "duplicate", "yes")
 	fixed := "format: 1\nwebhooks: [{url: '" + address + "/fixed'}]\n"
-	preview := p.post(t, settings+"/trial", url.Values{"document": {fixed}, "seen": {"0"}}).want(t, 200)
+	preview := p.post(t, settings+"/trial", url.Values{"document": {fixed}, "revision": {"0"}}).want(t, 200)
 	switches(preview, "/own", "off")
 	switches(preview, "/fixed", "on")
 	n.Home.Approve(t, submit(fixed))
@@ -74,7 +74,7 @@ func TestSettingsEffects(t *testing.T) {
 		}
 	}
 
-	p.post(t, settings+"/trial", url.Values{"seen": {"0"}, "minimum_age": {"1"}, "minimum_age.0.0": {"many"}, "documents": {"0"},
+	p.post(t, settings+"/trial", url.Values{"revision": {"0"}, "minimum_age": {"1"}, "minimum_age.0.0": {"many"}, "documents": {"0"},
 		"thresholds.match_fmr": {"1"}, "thresholds.match_fmr.0.0": {"7"}}).want(t, 422).
 		hasText(t, "has 3 errors", "Accepted documents:</a>", `"many" is not a whole number<`, "Face match must be")
 }

@@ -23,8 +23,8 @@ func checkPolicies(t *testing.T, p *person) {
 		previewed, beside := "", ""
 		send := func(path, text string, code int) *response {
 			t.Helper()
-			seen := formValue(t, p.get(t, c.path).want(t, 200).page, c.path+"/trial", "seen")
-			return p.post(t, c.path+path, url.Values{"document": {text}, "seen": {seen}, "previewed": {previewed}, "beside": {beside}}).want(t, code)
+			seen := formValue(t, p.get(t, c.path).want(t, 200).page, c.path+"/trial", "revision")
+			return p.post(t, c.path+path, url.Values{"document": {text}, "revision": {seen}, "previewed": {previewed}, "beside": {beside}}).want(t, code)
 		}
 		a := send("/trial", strings.Replace(c.text, "format: 1", "format: 1\n"+c.wrong, 1), 422)
 		assert.Contains(t, a.page, c.says, "%s does not say what is wrong", c.path)
@@ -47,8 +47,8 @@ func checkPolicies(t *testing.T, p *person) {
 	p.follow(t, "/console/settings", first).has(t, "Published.")
 	p.post(t, "/console/settings", second).want(t, 409).hasText(t, "The preview is out of date") // somebody was faster
 	for _, path := range []string{"/console/rules", "/console/settings"} {
-		seen := formValue(t, p.get(t, path).page, path+"/trial", "seen")
-		p.post(t, path+"/undo", url.Values{"seen": {seen}}).want(t, map[string]int{"/console/rules": 404, "/console/settings": 303}[path])
+		seen := formValue(t, p.get(t, path).page, path+"/trial", "revision")
+		p.post(t, path+"/undo", url.Values{"revision": {seen}}).want(t, map[string]int{"/console/rules": 404, "/console/settings": 303}[path])
 	}
 }
 
@@ -56,9 +56,9 @@ func checkPolicies(t *testing.T, p *person) {
 func (p *person) previewSettings(t *testing.T, text string) url.Values {
 	t.Helper()
 	const trial = "/console/settings/trial"
-	page := p.post(t, trial, url.Values{"document": {text}, "seen": {"0"}}).want(t, 200).page
+	page := p.post(t, trial, url.Values{"document": {text}, "revision": {"0"}}).want(t, 200).page
 	form := url.Values{"document": {text}}
-	for _, name := range []string{"seen", "previewed", "beside"} {
+	for _, name := range []string{"revision", "previewed", "beside"} {
 		form.Set(name, formValue(t, page, trial, name))
 	}
 	return form
@@ -77,8 +77,8 @@ func checkPolicyApproval(t *testing.T, p, second *person) {
 
 	p.follow(t, settings, p.previewSettings(t, "format: 1\nminimum_age: 21\n")).has(t, "Proposed.")
 	approve()
-	seen := formValue(t, p.get(t, settings).page, settings+"/trial", "seen")
-	p.follow(t, settings+"/undo", url.Values{"seen": {seen}}).has(t, "Proposed.")
+	seen := formValue(t, p.get(t, settings).page, settings+"/trial", "revision")
+	p.follow(t, settings+"/undo", url.Values{"revision": {seen}}).has(t, "Proposed.")
 	approve()
 }
 
@@ -203,7 +203,7 @@ func TestSettingsFoldAllButTheFirstChoices(t *testing.T) {
 	}
 	assert.Equal(t, 7, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
 	for days, code := range map[string]int{"many": 422, "400": 200} {
-		form := url.Values{"seen": {"0"}, "base": {"0"}, "statistics.keep_days": {"1"}, "statistics.keep_days.0.0": {days}}
+		form := url.Values{"revision": {"0"}, "base": {"0"}, "statistics.keep_days": {"1"}, "statistics.keep_days.0.0": {days}}
 		assert.Contains(t, unfolded(p.post(t, "/console/settings/trial", form).want(t, code)), "Keep statistics", "in view after typing %s", days)
 	}
 }

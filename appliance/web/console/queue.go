@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -69,9 +68,9 @@ func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error
 		Branch: in.Get("branch"), Order: in.Get("order"), Limit: casesPerPage}
 	var found directory.Result
 	if text != "" {
-		f.Search = func(subjects []string) (_ []string, err error) {
-			found, err = v.Subjects.SearchAmong(v.ctx(), v.who, "queue", text, subjects)
-			return found.Subjects, err
+		f.Search = func(among map[string][]string) (sessions []string, err error) {
+			sessions, found, err = v.Subjects.SearchAmong(v.ctx(), v.who, "queue", text, among)
+			return sessions, err
 		}
 	}
 	for name, n := range map[string]*int{"priority": &f.Priority, "from": &f.Offset} {
@@ -291,10 +290,7 @@ func (v *requestContext) retakeReason(code string) string {
 // rule that was removed, is returned unchanged.
 func (v *requestContext) ownReason(code string) string {
 	if v.reasons == nil {
-		v.reasons = map[string]string{}
-		if p, err := v.Policies.Active(v.who.Tenant); err == nil { // on error, fall back to the codes
-			v.reasons = p.Rules.Texts()
-		}
+		v.reasons, _ = v.Policies.ReasonTexts(v.who.Tenant) // on error, fall back to the codes
 	}
 	return cmp.Or(v.reasons[code], review.ShortReason(code)) // the mandatory rules are not among the tenant's
 }
@@ -310,7 +306,3 @@ func (v *requestContext) claimNextCase() error {
 	}
 	return v.redirect("/console/cases/" + c.ID)
 }
-
-// caseRevision returns a value that changes whenever the case does. Forms carry it to detect concurrent
-// changes.
-func caseRevision(c *review.Case) string { return fmt.Sprintf("%d.%d", c.OpenedNs, len(c.Steps)) }

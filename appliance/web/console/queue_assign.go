@@ -1,9 +1,7 @@
 package console
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"gatehouse/appliance/base/problem"
@@ -26,7 +24,7 @@ func (v *requestContext) addQueueAssignees(p *ui.Queue) error {
 	return err
 }
 
-// assignCases assigns the selected cases. One that is refused does not keep the others back, and stays selected.
+// assignCases assigns the selected cases. If one would be refused, none is assigned.
 func (v *requestContext) assignCases() error {
 	in := v.r.PostForm
 	selected, to := slices.Compact(slices.Sorted(slices.Values(in["case"]))), in.Get("to")
@@ -39,24 +37,22 @@ func (v *requestContext) assignCases() error {
 		to = ""
 	}
 
-	var refused []string
-	var first error
+	for _, of := range selected {
+		if err := v.Reviews.CheckAssignment(v.ctx(), v.who, of, to); err != nil {
+			if why, ok := errors.AsType[*problem.Problem](err); ok {
+				return why.WithHeading("No case was assigned, because of case …" + of[max(0, len(of)-8):])
+			}
+			return err
+		}
+	}
 	for _, of := range selected {
 		idem, err := v.stepKey("assign " + of)
 		if err == nil {
 			_, err = v.Reviews.Assign(v.ctx(), v.who, of, to, idem)
 		}
 		if err != nil {
-			refused, first = append(refused, of), cmp.Or(first, err)
+			return err
 		}
 	}
-	if first == nil {
-		return v.redirect("/console/queue", append(queueQuery(in), "done", "cases-assigned")...)
-	}
-
-	if why, ok := errors.AsType[*problem.Problem](first); ok {
-		first = why.WithHeading(fmt.Sprintf("%d of %d selected cases could not be assigned", len(refused), len(selected)))
-	}
-	in["case"] = refused
-	return first
+	return v.redirect("/console/queue", append(queueQuery(in), "done", "cases-assigned")...)
 }

@@ -7,10 +7,8 @@ import (
 	"crypto/rand"
 	"net/http"
 	"slices"
-	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/state"
@@ -26,6 +24,8 @@ type requestContext struct {
 	who       access.Caller
 	operation string            // of the route
 	reasons   map[string]string // texts of the tenant's rules by reason code; loaded on first use
+
+	versions map[state.Object]string // of what the page is about, from before it has read that
 
 	form        *form.Submission      // empty unless one was sent; a page that is shown again still has it
 	idem        *proposal.Idempotency // detects a repeated submission
@@ -227,29 +227,6 @@ func flashMessage(what string) string {
 }
 
 func toSentence(s string) string { return wording.Sentence(s) }
-
-// parseDay parses a date field. It returns the zero time if the field is empty.
-func parseDay(name, value string) (time.Time, error) {
-	if value == "" {
-		return time.Time{}, nil
-	}
-	t, err := time.Parse(time.DateOnly, value)
-	if err != nil || t.Year() < 1970 || t.Year() > 2261 { // same range as in the API
-		return time.Time{}, problem.New(problem.BadValue, "%s must be a day such as 2026-03-02", name).WithField(name)
-	}
-	return t, nil
-}
-
-// parseDays parses the fields "after" and "before" of a range of days. The range includes the whole last day.
-func parseDays(first, last string) (after, before time.Time, err error) {
-	if after, err = parseDay("after", first); err == nil {
-		before, err = parseDay("before", last)
-	}
-	if !before.IsZero() {
-		before = before.AddDate(0, 0, 1)
-	}
-	return after, before, err
-}
 
 // isPlatformTenant reports whether the user's tenant operates the cluster.
 func (v *requestContext) isPlatformTenant() (runs bool, err error) {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/command"
@@ -50,7 +51,7 @@ func periodsText(p *command.Periods) string {
 // retentionPage builds the retention page from the current state.
 func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	in := v.r.URL.Query()
-	until, err := parseDay("until", in.Get("until"))
+	until, err := v.parseDay("until", in.Get("until"), calendar.Zone.End)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +185,7 @@ func (v *requestContext) afterRetentionChange(r *command.Retention, err error) e
 
 func (v *requestContext) setHold() error {
 	in := v.r.PostForm
-	until, err := parseDay("until", in.Get("until"))
+	until, err := v.parseDay("until", in.Get("until"), calendar.Zone.End)
 	if err == nil {
 		_, err = v.Retention.PlaceHold(v.ctx(), v.who, strings.TrimSpace(in.Get("held")), in.Get("reason"), until)
 	}

@@ -89,7 +89,7 @@ func (v *requestContext) addFaceOnFile(p *ui.Case, applicant *facesOf) error {
 		p.Gone = append(p.Gone, "No picture of the customer is kept any more, so the selfie was compared only with the stored template.")
 		return nil
 	}
-	onFile := &facesOf{Session: from, purpose: applicant.purpose, role: "On file", who: applicant.who, link: "/console/sessions/" + from.Id}
+	onFile := &facesOf{dayText: v.dayText, Session: from, purpose: applicant.purpose, role: "On file", who: applicant.who, link: "/console/sessions/" + from.Id}
 	selfie, hasSelfie := applicant.face(faceView)
 	selfie.Role, selfie.Name = "Now", "Applicant"
 	add := func(name, view string, scale *ui.Scale) {

@@ -84,12 +84,12 @@ func filterView(in url.Values) ui.SessionFilter {
 }
 
 // parseFilter returns the query for the filters of a list of sessions.
-func parseFilter(in url.Values) (q session.Query, err error) {
+func (v *requestContext) parseFilter(in url.Values) (q session.Query, err error) {
 	q = session.Query{State: in.Get("state"), Newest: true, NotCancelled: in.Get("state") == state.Expired}
 	if !slices.ContainsFunc(stateOptions(), func(o ui.Option) bool { return o.Value == q.State }) {
 		return q, problem.New(problem.BadValue, "there is no state %.40q", q.State).WithField("state")
 	}
-	if q.After, q.Before, err = parseDays(in.Get("after"), in.Get("before")); err != nil {
+	if q.After, q.Before, err = v.parseDays(in.Get("after"), in.Get("before")); err != nil {
 		return q, err
 	}
 	if !q.Before.IsZero() && !q.Before.After(q.After) {
@@ -107,7 +107,7 @@ func parseFilter(in url.Values) (q session.Query, err error) {
 
 // listSessions fills p with the sessions that match the filter.
 func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
-	q, err := parseFilter(in)
+	q, err := v.parseFilter(in)
 	if err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (v *requestContext) showExport() error {
 
 func (v *requestContext) exportSessions() error {
 	in := v.r.PostForm
-	q, err := parseFilter(in)
+	q, err := v.parseFilter(in)
 	if err == nil && v.requirePurpose(in.Get("purpose")) != nil {
 		err = problem.New(problem.BadValue, "choose the purpose of the export").WithField("purpose")
 	}

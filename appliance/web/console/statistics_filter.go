@@ -17,24 +17,23 @@ import (
 const (
 	overviewPath = "/console/overview"
 	reportsPage  = "/console/reports"
-	// timeZoneCookie holds the browser's time zone. The script sets it.
-	timeZoneCookie = "__Host-zone"
 )
 
 // preset is a range that ends today.
 type preset struct {
 	name string
-	days int
+	days string // their number, or "month" for those since the first
 }
 
 func presets() []preset {
-	return []preset{{"Today", 1}, {"7 days", 7}, {"30 days", 30}, {"90 days", 90}, {"Year", 365}}
+	return []preset{{"Today", "1"}, {"7 days", "7"}, {"This month", "month"}, {"30 days", "30"}, {"90 days", "90"}, {"Year", "365"}}
 }
 
 // dates returns the first and the last day of the preset.
 func (p preset) dates(now time.Time) (from, to string) {
+	days, _ := strconv.Atoi(p.days)
 	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
-	return today.AddDate(0, 0, 1-p.days).Format(time.DateOnly), today.Format(time.DateOnly)
+	return today.AddDate(0, 0, 1-cmp.Or(days, now.Day())).Format(time.DateOnly), today.Format(time.DateOnly)
 }
 
 // figures holds the statistics that a page shows, and what the page needs to describe them and link to others.
@@ -55,28 +54,18 @@ func (v *requestContext) loadFigures() (*figures, error) {
 			f.chosen.Set(name, value)
 		}
 	}
-	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.browserTimeZone()), Branch: in.Get("branch")}
+	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.zone().String()), Branch: in.Get("branch")}
 	if location, err := time.LoadLocation(q.Zone); err == nil { // if not, Report says what is wrong
 		f.now = f.now.In(location)
 	}
 	for _, p := range presets() {
-		if in.Get("days") == strconv.Itoa(p.days) {
+		if in.Get("days") == p.days {
 			q.From, q.To = p.dates(f.now)
 		}
 	}
 	report, err := v.Statistics.Report(v.ctx(), v.who, q)
 	f.Report = report
 	return f, err
-}
-
-// browserTimeZone returns the browser's time zone, or UTC if it has sent none that the node knows.
-func (v *requestContext) browserTimeZone() string {
-	if c, err := v.r.Cookie(timeZoneCookie); err == nil && c.Value != "" && c.Value != "Local" {
-		if _, err := time.LoadLocation(c.Value); err == nil {
-			return c.Value
-		}
-	}
-	return "UTC"
 }
 
 // address returns a link that keeps the range and the branch. changes holds alternating names and values; an empty
@@ -98,7 +87,7 @@ func (f *figures) filter(path, view string) ui.ReportFilter {
 	for _, p := range presets() {
 		from, to := p.dates(f.now)
 		out.Presets = append(out.Presets, ui.Link{Text: p.name, Here: from == q.From && to == q.To,
-			Address: f.address(path, "view", view, "days", strconv.Itoa(p.days), "from", "", "to", "")})
+			Address: f.address(path, "view", view, "days", p.days, "from", "", "to", "")})
 	}
 	options := []ui.Option{{Text: "All branches"}}
 	for _, name := range f.BranchNames {

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -127,9 +128,9 @@ func TestSeveralCasesAreAssignedTogether(t *testing.T) {
 	assert.Zero(t, bens(), "Ben's cases after the withdrawal")
 
 	newUser(t, n, home, "Carla", access.Reviewer).post(t, "/console/cases/"+cases[0]+"/claim", nil).want(t, 303)
-	refused := anna.post(t, path, url.Values{"case": cases, "to": {toBen}}).want(t, 409).has(t, "1 of 3 selected cases could not be assigned")
-	assert.Equal(t, cases[0], find(t, refused.page, `value="(cas_\w+)" form="bulk"[^>]* checked`), "the case that stays selected")
-	assert.Equal(t, 2, bens(), "Ben's cases beside the refused one")
+	refused := anna.post(t, path, url.Values{"case": cases, "to": {toBen}}).want(t, 409).has(t, "No case was assigned", cases[0][len(cases[0])-8:])
+	assert.Len(t, regexp.MustCompile(`form="bulk"[^>]* checked`).FindAllString(refused.page, -1), 3, "the cases that stay selected")
+	assert.Zero(t, bens(), "Ben's cases beside the refused one")
 }
 
 func TestTickingACaseOffersTheAssignment(t *testing.T) {

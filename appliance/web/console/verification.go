@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/calendar"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/review/wording"
@@ -210,7 +211,7 @@ func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
 	switch u.text("consent.when") {
 	case "now":
 	case "earlier":
-		day, err := parseDay("consent.given_at", u.text("consent.given_at"))
+		day, err := v.parseDay("consent.given_at", u.text("consent.given_at"), calendar.Zone.Start)
 		u.require(err == nil && !day.IsZero(), "consent.given_at", "Enter the day on which the consent was given.")
 		c.GivenAt = day
 	default:

@@ -100,17 +100,14 @@ func (d *Directory) Search(ctx context.Context, tenant, text string, limit int) 
 	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) { return x.search(q, limit) })
 }
 
-// SearchAmong returns all of the given subjects that match text, in no order. It also knows the strangers who have used their
-// references.
-func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, subjects []string) (Result, error) {
-	among := make(map[string]bool, len(subjects))
-	for _, s := range subjects {
-		among[s] = true
-	}
-	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) {
-		found := x.searchAmong(q.withStrangers(), among)
-		return found, len(found)
+// SearchAmong returns those of the given sessions that match text, in no order. among lists them by their subjects.
+// A session is found as its customer is, and a stranger's also by what it shows.
+func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, among map[string][]string) (sessions []string, _ Result, _ error) {
+	r, err := d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) {
+		sessions = x.searchAmong(q, among)
+		return nil, len(sessions)
 	})
+	return sessions, r, err
 }
 
 // List returns a page of the customers that a filter selects, as of the latest write on any node.

@@ -60,18 +60,23 @@ func compareHits(a, b hit) int {
 	return cmp.Or(cmp.Compare(a.partial, b.partial), bytes.Compare(b.subject, a.subject))
 }
 
-// searchAmong returns those of the given subjects that match q.
-func (x *index) searchAmong(q query, among map[string]bool) (subjects []string) {
+// searchAmong returns those of the given sessions, which are listed by their subjects, that match q.
+func (x *index) searchAmong(q query, among map[string][]string) (sessions []string) {
 	for i := range x.shards {
 		for line := range bytes.Lines(x.shards[i]) {
-			if end := bytes.IndexByte(line, ' '); among[string(line[:end])] {
-				if _, ok := q.match(line[end:]); ok {
-					subjects = append(subjects, string(line[:end]))
+			end := bytes.IndexByte(line, ' ')
+			for _, session := range among[string(line[:end])] {
+				own := q
+				if bytes.Contains(line, []byte(strangerMark)) {
+					own = q.withStranger(session)
+				}
+				if _, ok := own.match(line[end:]); ok {
+					sessions = append(sessions, session)
 				}
 			}
 		}
 	}
-	return subjects
+	return sessions
 }
 
 // search returns the best subjects that match q, and the number of all that do.

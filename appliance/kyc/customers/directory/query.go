@@ -28,11 +28,11 @@ func (t *term) addPrefix(word string) {
 	t.prefixes = append(t.prefixes, []byte(" "+word))
 }
 
-// withStrangers returns a query that also matches the words of strangers.
-func (q query) withStrangers() (wider query) {
+// withStranger returns a query that also matches the words of the stranger in a session.
+func (q query) withStranger(session string) (wider query) {
 	both := func(spellings [][]byte) (all [][]byte) {
 		for _, s := range spellings {
-			all = append(all, s, append([]byte(" "+strangerMark), s[1:]...))
+			all = append(all, s, append([]byte(" "+markOfStranger(session)), s[1:]...))
 		}
 		return all
 	}

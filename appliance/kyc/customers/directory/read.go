@@ -72,7 +72,7 @@ func (w *words) readSession(store *records.Store, u *keys.Subject, tenant, sessi
 	var shown words
 	err = shown.readIdentities(store, u, tenant, session)
 	if state.IsStranger(row) || (row.Marks.GetOtherIdentity() && !state.IsOnFile(row)) {
-		w.addStrangers(shown)
+		w.addStrangers(session, shown)
 	} else {
 		*w = append(*w, shown...)
 	}

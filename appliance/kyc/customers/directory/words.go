@@ -17,8 +17,8 @@ const (
 	idMark    = "#"
 )
 
-// strangerMark begins the words of a stranger who has come under a customer's reference. They find that person's case, but not
-// the customer.
+// strangerMark begins the words of a stranger who has come under a customer's reference, and the session's short ID follows it. They
+// find the case of that session, but neither the customer nor their other cases.
 const strangerMark = "!"
 
 // shortIDLength is the length of the end of an ID that the console prints.
@@ -31,9 +31,13 @@ func (w *words) addID(id string) { *w = append(*w, idMark+id[max(0, len(id)-shor
 
 func (w *words) addBirth(date string) { *w = append(*w, birthMark+fold(date)) }
 
-func (w *words) addStrangers(theirs words) {
+func markOfStranger(session string) string {
+	return strangerMark + session[max(0, len(session)-shortIDLength):]
+}
+
+func (w *words) addStrangers(session string, theirs words) {
 	for _, word := range theirs {
-		*w = append(*w, strangerMark+word)
+		*w = append(*w, markOfStranger(session)+word)
 	}
 }
 

@@ -1,0 +1,37 @@
+package console
+
+import (
+	"cmp"
+	"time"
+
+	"gatehouse/appliance/base/calendar"
+	"gatehouse/ui"
+)
+
+// zone returns the time zone in which the tenant's days begin. A page whose settings cannot be read is still shown, by UTC.
+func (v *requestContext) zone() calendar.Zone {
+	zone, _ := v.Policies.Zone(v.who.Tenant)
+	return zone
+}
+
+// dayText returns the day of a stored time.
+func (v *requestContext) dayText(ns int64) string {
+	return v.zone().StoredDate(timeFromNs(ns)).Format(ui.DayLayout)
+}
+
+// parseDay parses a date field, and returns the instant that at picks of that day, or the zero time if the field is empty.
+func (v *requestContext) parseDay(name, value string, at func(calendar.Zone, time.Time) time.Time) (time.Time, error) {
+	date, err := calendar.ParseDate(name, value)
+	if err != nil || date.IsZero() {
+		return date, err
+	}
+	zone, err := v.Policies.Zone(v.who.Tenant)
+	return at(zone, date), err
+}
+
+// parseDays parses the fields "after" and "before" of a range of days. The range includes the whole last day.
+func (v *requestContext) parseDays(first, last string) (after, before time.Time, _ error) {
+	after, err1 := v.parseDay("after", first, calendar.Zone.Start)
+	before, err2 := v.parseDay("before", last, calendar.Zone.End)
+	return after, before, cmp.Or(err1, err2)
+}
