@@ -23,7 +23,7 @@ func operatorFields() map[string]string {
 		"Evidence":        "id slot media_type bytes tries added_at refused retake",
 		"Retake":          "slot code text tries_left",
 		"Chip":            "id bytes tries added_at",
-		"CaptureProgress": "step consented link_expires_at started_at staff_asked_at wallet",
+		"CaptureProgress": "step consented link_expires_at started_at staff_asked_at declined_at wallet",
 		"CaptureLink":     "url expires_at qr_png encryption_key",
 		"LogHead":         "origin size",
 		"Detachment":      "session step",
