@@ -122,7 +122,7 @@ func TestFirstDocumentOfAnotherPerson(t *testing.T) {
 	picture.Close()
 	verdict, err := b.Reviews.Verdict(t.Context(), c)
 	require.NoError(t, err)
-	assert.True(t, verdict.Second, "an approval must take two people")
+	assert.True(t, verdict.TakesTwo(), "an approval must take two people")
 }
 
 func TestDocumentCheckComparesThePortraits(t *testing.T) {
