@@ -116,6 +116,6 @@ func TestUncertainValuesAreAcceptedByKeyboard(t *testing.T) {
 	b.waitFor(`[...document.querySelectorAll("[data-fills]")].every((e) => document.getElementById(e.dataset.fills).value === e.value)`)
 	b.audit("uncertain values", displays()...)
 	b.screenshot("uncertain values")
-	b.click("form.identity button")
+	b.click(".identity button")
 	b.waitFor(`document.body?.textContent.includes("typed by Rita Meyer")`)
 }

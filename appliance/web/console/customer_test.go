@@ -103,6 +103,7 @@ func TestCustomerFile(t *testing.T) {
 		t.Error("a reviewer sees the reason of the hold")
 	}
 	b.click("[action$=lift] button")
+	b.click("#question .danger")
 	b.waitFor(`document.querySelector("a[href*='/erase']")`)
 	timeline := evaluate[string](b, `document.querySelector(".timeline").innerText`)
 	assert.Contains(t, timeline, "Legal hold lifted by Clara Meyer", "the timeline lacks the lifted hold")

@@ -52,7 +52,7 @@ func TestDemo(t *testing.T) {
 			assert.Contains(t, a.page, demoMark, r.Operation)
 		}
 	}
-	if page := p.post(t, "/console/staff", url.Values{"role": {"reviewer"}}).want(t, 200).page; !strings.Contains(page, staffing.LinkPath) {
+	if page := p.post(t, "/console/staff", url.Values{"name": {"Ben"}, "role": {"reviewer"}}).want(t, 200).page; !strings.Contains(page, staffing.LinkPath) {
 		t.Errorf("an action that needs a confirmation:\n%s", page)
 	}
 

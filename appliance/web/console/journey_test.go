@@ -230,7 +230,7 @@ func checkRetention(t *testing.T, p *person, home *appliancetest.Tenant, session
 	two := url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}
 	page := p.post(t, path, url.Values{"pictures": {"0"}, "templates": {"24"}, "results": {"many"}}).want(t,
 		400).page
-	assert.Contains(t, page, "Results must be kept for 60 to 120 months")
+	assert.Contains(t, page, "“Results” must be kept for 60 to 120 months")
 	assert.Contains(t, page, `name="templates" value="24"`)
 	p.follow(t, path, two).has(t, "pictures 2 years").lacks(t, "A change is pending")
 

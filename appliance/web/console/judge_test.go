@@ -66,7 +66,8 @@ func TestAcceptedPEP(t *testing.T) {
 		return url.Values{"judge": {judgement + " " + group}, "rationale." + group: {why}, "note": {note}}
 	}
 	has(clara.post(t, at+"/hits", judge("same", " ", "call her")).want(t, 400).page, "needs a rationale", "call her")
-	has(clara.post(t, at+"/hits", judge("same", "She is the <b>minister</b>", "call her")).want(t, 200).page, "call her", `name="due_diligence"`, ">Approve<")
+	confirmed := clara.get(t, at).form(t, "/hits", "judge", "same "+group).with("rationale."+group, "She is the <b>minister</b>", "note", "call her")
+	has(clara.submit(t, confirmed).want(t, 200).page, "call her", `name="due_diligence"`, ">Approve<")
 
 	// Clara cannot reverse it alone, and Otto confirms it.
 	clara.post(t, at+"/hits", judge("other", "Or is she?", "")).want(t, 303)

@@ -44,7 +44,7 @@ func TestRecordingIsPlayedInTheCase(t *testing.T) {
 	run := func(script string) { b.waitFor(`(() => { ` + script + `; return true })()`) }
 	b.click("#attachments .card-action summary")
 	b.chooseFile("file", file)
-	run(`document.querySelector("#attachments [name=name]").value = "Second call"`)
+	run(`document.querySelector("#attachments [name=title]").value = "Second call"`)
 	b.submitAndWait("#attachments .card-action button", `document.querySelectorAll("video").length === 2`)
 	accesses := func() int {
 		var found struct{ Total int }

@@ -33,7 +33,7 @@ func TestRetentionIsRolledBack(t *testing.T) {
 	carla.get(t, page).want(t, 200).has(t, "<b>Version 2</b>: pictures 3 years", "by <bdi>Carla", "approved by", "Roll back to version 1")
 	carla.post(t, page+"/undo", url.Values{"version": {"first"}}).want(t, 400).has(t, "Choose a version")
 	carla.post(t, page+"/undo", url.Values{"version": {"1"}}).want(t, 303)
-	pending := carla.get(t, page).want(t, 200).has(t, "A change is pending", "<strong>pictures 2 years", "Another person must approve it")
+	pending := carla.get(t, page).want(t, 200).has(t, "A change is pending", "<strong>pictures 2 years", "another person must approve it")
 	if strings.Contains(pending.page, "Roll back to") {
 		t.Error("a rollback is offered while a change is pending")
 	}
