@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -188,6 +189,9 @@ func (v *requestContext) setHold() error {
 	until, err := v.parseDay("until", in.Get("until"), calendar.Zone.End)
 	if err == nil {
 		_, err = v.Retention.PlaceHold(v.ctx(), v.who, strings.TrimSpace(in.Get("held")), in.Get("reason"), until)
+	}
+	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Kind == problem.NotFound {
+		p.Field = "held"
 	}
 	return v.back("held", err)
 }

@@ -96,7 +96,7 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	seen := formValue(t, p.get(t, at).want(t, 200).has(t, "Tries left: 2").page, at, "seen")
 	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": "a letter"})).want(t, 400).has(t, "error-document_front")
 	for range 2 {
-		p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": string(blurred)})).want(t, 303)
+		p.upload(t, "POST", at, uploadForm(t, map[string]string{"key": "k", "seen": seen, "document_front": string(blurred)})).want(t, 303)
 		settled()
 	}
 	seen = formValue(t, p.get(t, at).want(t, 200).has(t, "Tries left: 1").page, at, "seen")
