@@ -45,7 +45,8 @@ func sent(changes url.Values) *Input {
 		values.Add(m[1], html.UnescapeString(m[2]))
 	}
 	for name, changed := range changes {
-		if values[name] = changed; changed == nil {
+		values[name] = changed
+		if changed == nil {
 			values.Del(name)
 		}
 	}
@@ -66,14 +67,17 @@ func TestOnlyAddsHiddenFields(t *testing.T) {
 }
 
 func TestFillsEveryKindOfControl(t *testing.T) {
-	in := sent(url.Values{"full_name": {`"><b>`}, "note": {"\n</textarea>"}, "size": {"S"}, "role": nil, "answer": {"yes"}, "secret": {"hush"}, "version": {"0"}})
+	changes := url.Values{"full_name": {`"><b>`}, "note": {"\n</textarea>"}, "size": {"S"}, "role": nil, "answer": {"yes"}, "secret": {"hush"}}
+	changes.Set("version", "0")
+	in := sent(changes)
 	page := complete(newPage(in), sample)
-	for _, want := range []string{`value="&#34;&gt;&lt;b&gt;"`, "\n\n&lt;/textarea&gt;</textarea>", "<details open>", `<option selected>S</option><option value="m">`,
+	for _, want := range []string{`value="&#34;&gt;&lt;b&gt;"`, "\n\n&lt;/textarea&gt;</textarea>", "<details open>",
+		`<option selected>S</option><option value="m">`,
 		`value="a">`, `value="yes" checked>`, `name="version" value="1"`, "enter this again", "data-unsent"} {
 		assert.Contains(t, page, want)
 	}
 	assert.NotContains(t, page, "hush")
-	assert.True(t, in.HasSecret())
+	assert.True(t, in.HasSecret(), "HasSecret")
 }
 
 func TestUntouchedControlTakesTheNewValue(t *testing.T) {
@@ -159,10 +163,11 @@ func TestKeepsFiles(t *testing.T) {
 	s, _ := upload(t, 0, "photo", "small", "scan", "more than ten bytes", "note", "n")
 	require.NoError(t, s.Finish())
 	assert.Equal(t, []*File{{"photo", "photo.jpg", []byte("small")}, {"scan", "scan.jpg", nil}}, s.Files)
-	assert.False(t, s.IsComplete())
+	assert.False(t, s.IsComplete(), "IsComplete")
 
 	p := newPage(s.Input)
-	assert.Contains(t, complete(p, sample), `name="photo"></label><label class="check kept"><input type="checkbox" form="f" name="form.kept.photo" value="photo.jpg:small"`)
+	assert.Contains(t, complete(p, sample),
+		`name="photo"></label><label class="check kept"><input type="checkbox" form="f" name="form.kept.photo" value="photo.jpg:small"`)
 	p.Mistakes = []Mistake{{"photo", "It is no picture."}}
 	assert.NotContains(t, complete(p, sample), "Kept", "a file that is at fault")
 	p = newPage(s.Input)
@@ -184,5 +189,5 @@ func TestIncompleteUploadsFail(t *testing.T) {
 
 	s, _ = upload(t, 0, "photo", strings.Repeat("x", 10*chunkSize), "note", "n")
 	require.ErrorIs(t, s.Finish(), ErrTooLarge)
-	assert.True(t, s.Partial)
+	assert.True(t, s.Partial, "Partial")
 }

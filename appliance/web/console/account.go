@@ -40,8 +40,18 @@ func (v *requestContext) accountPage(who access.Caller, l *staff.Login, ticket s
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Account{Login: a.Login, Name: a.Name, Organisation: a.Organisation, Roles: roleNames(a.Roles), Provider: a.Provider,
-		New: l.Unset, Fresh: l.Unset || l.HasRecentStepUp(v.Now()), Password: a.Password, Codes: a.Codes, Logins: a.Logins}
+	p := &ui.Account{
+		Login:        a.Login,
+		Name:         a.Name,
+		Organisation: a.Organisation,
+		Roles:        roleNames(a.Roles),
+		Provider:     a.Provider,
+		New:          l.Unset,
+		Fresh:        l.Unset || l.HasRecentStepUp(v.Now()),
+		Password:     a.Password,
+		Codes:        a.Codes,
+		Logins:       a.Logins,
+	}
 	for _, k := range a.Passkeys {
 		p.Passkeys = append(p.Passkeys, ui.OwnPasskey{ID: k.ID, Name: k.Name, Host: k.Host, Since: k.Since})
 	}

@@ -22,8 +22,16 @@ const eventsPerPage = 50
 
 func (v *requestContext) showAudit() error {
 	in := v.r.URL.Query()
-	p := &ui.Audit{Session: in.Get("session"), Subject: in.Get("subject"), Object: in.Get("object"),
-		Actor: strings.TrimSpace(in.Get("actor")), After: in.Get("after"), Before: in.Get("before"), Log: in.Get("log"), MayExport: v.mayOpen("exportLog")}
+	p := &ui.Audit{
+		Session:   in.Get("session"),
+		Subject:   in.Get("subject"),
+		Object:    in.Get("object"),
+		Actor:     strings.TrimSpace(in.Get("actor")),
+		After:     in.Get("after"),
+		Before:    in.Get("before"),
+		Log:       in.Get("log"),
+		MayExport: v.mayOpen("exportLog"),
+	}
 	p.MayRelease = v.who.HasRole(access.Compliance) && p.Log == ""
 	p.Actions = []ui.Option{{Text: "Any"}}
 	for _, a := range audit.Actions() {

@@ -93,12 +93,26 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Case{ID: c.ID, Session: c.Session, Customer: c.Subject, Name: label.Name, Reference: label.Reference,
-		Source: v.actorName(s.CreatedBy), State: caseBadge(c, s), Priority: int(c.Triage.GetPriority()), Queue: queueName(c.Desk),
-		Decision: decisionView(s.Decision), NotScreened: slices.Contains(c.Reasons, review.NotScreened),
-		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
-		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
-		Steps: v.activity(c, s)}
+	p := &ui.Case{
+		ID:          c.ID,
+		Session:     c.Session,
+		Customer:    c.Subject,
+		Name:        label.Name,
+		Reference:   label.Reference,
+		Source:      v.actorName(s.CreatedBy),
+		State:       caseBadge(c, s),
+		Priority:    int(c.Triage.GetPriority()),
+		Queue:       queueName(c.Desk),
+		Decision:    decisionView(s.Decision),
+		NotScreened: slices.Contains(c.Reasons, review.NotScreened),
+		HasLink:     s.Ticket != nil,
+		Presence:    missingPresence(s.Session),
+		Kind:        kindView(s.Kind),
+		Monitoring:  c.Monitoring,
+		AlertsOf:    c.AlertsOf,
+		AlsoDecides: c.Followers,
+		Steps:       v.activity(c, s),
+	}
 	p.Wanted = v.wantedPictures(c)
 	p.StaysRejected = c.State == state.CaseOpen && state.IsRescreenedRejection(s.Session, c.Case)
 	p.Imported = state.IsImported(s.Session)

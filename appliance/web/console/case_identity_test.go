@@ -73,7 +73,7 @@ func TestIdentityKeepsTheNote(t *testing.T) {
 	b.goTo(at)
 	b.waitFor(`document.readyState === "complete" && document.getElementById("note")`)
 	evaluate[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
-		document.querySelector("form.identity").requestSubmit(), true)`)
+		document.querySelector(".identity button").click(), true)`)
 	b.waitFor(`document.body?.textContent.includes("born 26 May 1993") && document.getElementById("note")?.value === "half a thought"`)
 }
 

@@ -83,8 +83,12 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	}
 	inWords := func(code string) string { return capitalise(strings.ReplaceAll(code, "_", " ")) }
 	branches, _ := state.Read(v.State, func(s *state.View) ([]string, error) { return s.CountedBranches(v.who.Tenant), nil }) // the list reports a failure
-	p := &ui.Customers{Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
-		Purposes: purposeOptions("compliance")}
+	p := &ui.Customers{
+		Due:      in.Get("due"),
+		Country:  in.Get("country"),
+		MayStart: v.mayOpen("openNewVerification"),
+		Purposes: purposeOptions("compliance"),
+	}
 	p.MayReview = v.mayOpen("openReview")
 	p.Filters = []ui.Filter{
 		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(),

@@ -119,8 +119,8 @@ func TestCustomerFile(t *testing.T) {
 	assert.Equal(t, "person.json", z.File[0].Name, "the data copy is no archive with person.json: File[0].Name")
 	p.post(t, at+"/export", nil).want(t, 400)
 	p.post(t, at+"/erase", url.Values{"reason": {"error"}}).want(t, 400).has(t, name, "A screening alert is still open")
-	unwarned := url.Values{"reason": {"error"}, "confirm": {strings.TrimPrefix(at, "/console/customers/")}}
-	p.post(t, at+"/erase", unwarned).want(t, 400).has(t, "have changed")
+	unwarned := url.Values{"reason": {"error"}, "confirm": {strings.TrimPrefix(at, "/console/customers/")}, "seen": {""}}
+	p.post(t, at+"/erase", unwarned).want(t, 412)
 
 	b.click(".menu summary")
 	b.click("a[href*='/erase']")

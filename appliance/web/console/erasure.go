@@ -29,9 +29,19 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	if err != nil || u.ErasedNs != 0 {
 		return nil, err
 	}
-	p := &ui.Erasure{ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Birth: ui.Day(u.Label.Birth), Purpose: v.who.Purpose,
-		Sessions: len(u.AllSessions), Linked: u.Linked, OpenCases: v.openCases(u), Held: u.Held,
-		Active: u.Person.Relationship == state.RelationshipActive, Reasons: erasureReasons()}
+	p := &ui.Erasure{
+		ID:        u.Id,
+		Name:      u.Label.Name,
+		Reference: u.Reference,
+		Birth:     ui.Day(u.Label.Birth),
+		Purpose:   v.who.Purpose,
+		Sessions:  len(u.AllSessions),
+		Linked:    u.Linked,
+		OpenCases: v.openCases(u),
+		Held:      u.Held,
+		Active:    u.Person.Relationship == state.RelationshipActive,
+		Reasons:   erasureReasons(),
+	}
 	p.TakesTwo = v.takesTwo()
 	if u.Periods != nil {
 		p.Kept = periodsText(u.Periods)

@@ -66,7 +66,8 @@ func TestRefusedInvitationKeepsItsBranch(t *testing.T) {
 	invite := func(a *response) *shownForm { return a.form(t, "/console/staff") }
 	p.submit(t, invite(p.get(t, "/console/staff")).with("login", "teller", "role", "operator")).want(t, 200)
 
-	a := p.submit(t, invite(p.get(t, "/console/staff")).with("role", "operator", "branch", "north")).want(t, 400).has(t, `>Display name</a>: A user needs a name`)
+	a := p.submit(t, invite(p.get(t, "/console/staff")).with("role", "operator", "branch", "north")).want(t, 400).
+		has(t, `>Display name</a>: A user needs a name`)
 	a = p.submit(t, invite(a).with("login", "teller")).want(t, 409).has(t, `id="error-login"`)
 	p.submit(t, invite(a).with("login", "second")).want(t, 200).has(t, `<span class="badge"><bdi>north</bdi>`)
 }

@@ -29,9 +29,18 @@ func (v *requestContext) modelsPage() (*ui.Models, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Models{Stage: s.Stage, Summary: describeStage(s.Models), Next: s.NextInConsole, Note: toSentence(s.Recommendation),
-		Revision: s.Revision, Packs: []ui.ModelPack{modelPackView("Active", s.Active)}, Proposal: v.modelProposalView(s),
-		MayImport: s.Other == nil && !s.Faces.Deleting, Builtins: s.Builtins, Confirmed: login.HasRecentStepUp(v.Now())}
+	p := &ui.Models{
+		Stage:     s.Stage,
+		Summary:   describeStage(s.Models),
+		Next:      s.NextInConsole,
+		Note:      toSentence(s.Recommendation),
+		Revision:  s.Revision,
+		Packs:     []ui.ModelPack{modelPackView("Active", s.Active)},
+		Proposal:  v.modelProposalView(s),
+		MayImport: s.Other == nil && !s.Faces.Deleting,
+		Builtins:  s.Builtins,
+		Confirmed: login.HasRecentStepUp(v.Now()),
+	}
 	if s.Other != nil {
 		role := "Next"
 		if s.Stage == state.StagePromoted {
@@ -85,8 +94,16 @@ func (v *requestContext) modelProposalView(s *models.Status) *ui.ModelProposal {
 		return nil
 	}
 	kind := map[bool]state.ProposalKind{true: state.ProposedModelPromotion, false: state.ProposedCanary}[p.Step == state.StepPromote]
-	return &ui.ModelProposal{Step: p.Step, Text: models.DescribeProposal(s.Models), By: s.ProposerName(v.Staff.Name), At: timeFromNs(p.AtNs),
-		Own: p.By.GetId() == v.who.Client, WhyNot: v.whyNotApprove(kind, ""), Percent: int64(p.Percent), BudgetMs: time.Duration(p.BudgetNs).Milliseconds()}
+	return &ui.ModelProposal{
+		Step:     p.Step,
+		Text:     models.DescribeProposal(s.Models),
+		By:       s.ProposerName(v.Staff.Name),
+		At:       timeFromNs(p.AtNs),
+		Own:      p.By.GetId() == v.who.Client,
+		WhyNot:   v.whyNotApprove(kind, ""),
+		Percent:  int64(p.Percent),
+		BudgetMs: time.Duration(p.BudgetNs).Milliseconds(),
+	}
 }
 
 // modelFiguresView returns a table of the figures, or none if no session has been counted.

@@ -89,8 +89,18 @@ func showPolicy(kind string) handler {
 
 func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes) (p *ui.Policy, err error) {
 	s := d.active.Standing
-	p = &ui.Policy{Title: "Rules", Path: "/console/" + d.kind, Settings: d.kind == state.Settings, MayChange: v.mayOpen("changeRules"),
-		Version: s.Number, Since: timeFromNs(s.SinceNs), By: v.actorLabel(s.By.GetId()), Seen: s.Revision, Base: d.base.Number, Opened: d.opened}
+	p = &ui.Policy{
+		Title:     "Rules",
+		Path:      "/console/" + d.kind,
+		Settings:  d.kind == state.Settings,
+		MayChange: v.mayOpen("changeRules"),
+		Version:   s.Number,
+		Since:     timeFromNs(s.SinceNs),
+		By:        v.actorLabel(s.By.GetId()),
+		Seen:      s.Revision,
+		Base:      d.base.Number,
+		Opened:    d.opened,
+	}
 	if s.Approved != nil {
 		p.Approved = v.actorLabel(s.Approved.Id)
 	}

@@ -74,8 +74,14 @@ func TestSettingsEffects(t *testing.T) {
 		}
 	}
 
-	p.post(t, settings+"/trial", url.Values{"revision": {"0"}, "minimum_age": {"1"}, "minimum_age.0.0": {"many"}, "documents": {"0"},
-		"thresholds.match_fmr": {"1"}, "thresholds.match_fmr.0.0": {"7"}}).want(t, 422).
+	p.post(t, settings+"/trial", url.Values{
+		"revision":                 {"0"},
+		"minimum_age":              {"1"},
+		"minimum_age.0.0":          {"many"},
+		"documents":                {"0"},
+		"thresholds.match_fmr":     {"1"},
+		"thresholds.match_fmr.0.0": {"7"},
+	}).want(t, 422).
 		hasText(t, "has 3 errors", "Accepted documents:</a>", `"many" is not a whole number<`, "Face match must be")
 }
 

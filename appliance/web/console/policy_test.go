@@ -141,7 +141,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed since its preview")`)
 	b.submitAndWait("#preview", `document.querySelector("#publish")`)
 	publish(byAPI + "statistics: {keep_days: 400}\n")
-	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed after your preview")`)
+	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("has changed since you opened it")`)
 	b.submitAndWait("#preview", `document.querySelectorAll("#tried .changes > div").length === 2`)
 	b.submitAndWait("#publish", `document.getElementById("status").textContent.startsWith("Proposed.")`)
 	approveAll(t, home.Colleague(t))
@@ -167,7 +167,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 		t.Errorf("Anna is offered to approve her own request:\n%s", page)
 	}
 	auditor.get(t, "/console/approvals").want(t, 200).has(t, "Your roles cannot approve it.")
-	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, `action="/console/settings/approval"`) {
+	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, "settings/approval") {
 		t.Errorf("an auditor is offered to decide:\n%s", page)
 	}
 	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")

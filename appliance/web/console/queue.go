@@ -83,8 +83,16 @@ func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Queue{View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases),
-		Matches: w.Matches, Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
+	p := &ui.Queue{
+		View:     string(f.View),
+		Filters:  v.queueFilters(f, w),
+		From:     w.Offset + 1,
+		To:       w.Offset + len(w.Cases),
+		Matches:  w.Matches,
+		Text:     text,
+		Indexing: found.Building,
+		Decided:  f.View == review.Decided,
+	}
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return nil, err
 	}

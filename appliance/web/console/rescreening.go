@@ -18,11 +18,21 @@ func (v *requestContext) rescreeningPage() (*ui.FullRescreening, error) {
 		return nil, err
 	}
 	paused := f.Stage() == screening.Paused
-	p := &ui.FullRescreening{Summary: f.Summary(), Pending: f.IsPending(),
-		MayChange: v.who.CanAccess(v.pages["controlRescreening"].Route), MayStart: paused || f.GetStartedNs() == 0, MayPause: !paused,
-		Started: timeFromNs(f.GetStartedNs()), Alerts: int(f.GetAlerts()), Cases: int(f.GetCases()), Open: f.OpenCases,
-		MaxOpen: strconv.Itoa(int(f.GetMaxOpen())), DeadlineDays: strconv.Itoa(int(f.GetDeadlineDays())),
-		MaxOpenLimit: state.MaxOpenCases, DeadlineDaysMax: state.MaxDeadlineDays}
+	p := &ui.FullRescreening{
+		Summary:         f.Summary(),
+		Pending:         f.IsPending(),
+		MayChange:       v.who.CanAccess(v.pages["controlRescreening"].Route),
+		MayStart:        paused || f.GetStartedNs() == 0,
+		MayPause:        !paused,
+		Started:         timeFromNs(f.GetStartedNs()),
+		Alerts:          int(f.GetAlerts()),
+		Cases:           int(f.GetCases()),
+		Open:            f.OpenCases,
+		MaxOpen:         strconv.Itoa(int(f.GetMaxOpen())),
+		DeadlineDays:    strconv.Itoa(int(f.GetDeadlineDays())),
+		MaxOpenLimit:    state.MaxOpenCases,
+		DeadlineDaysMax: state.MaxDeadlineDays,
+	}
 	if found := f.GetPreview(); found != nil {
 		p.Preview = &ui.RescreeningPreview{At: timeFromNs(found.AtNs), Compared: int(found.Compared), Unnamed: int(found.Unnamed), Cases: int(found.Cases)}
 		names := map[screening.Category]string{screening.PEP: "PEP", screening.AdverseMedia: "adverse media", screening.Own: "own list"}

@@ -69,8 +69,14 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 		p.Kept, p.Periods = periodsText(r.Periods), periodViews(r.Periods)
 	}
 	if r.Next != nil {
-		p.Proposal = &ui.Proposal{Text: periodsText(r.Next), By: v.actorLabel(r.ProposedBy.GetId()), At: timeFromNs(r.ProposedNs),
-			From: timeFromNs(r.FromNs), WhyNot: v.whyNotApprove(state.ProposedRetention, ""), Periods: periodViews(r.Next)}
+		p.Proposal = &ui.Proposal{
+			Text:    periodsText(r.Next),
+			By:      v.actorLabel(r.ProposedBy.GetId()),
+			At:      timeFromNs(r.ProposedNs),
+			From:    timeFromNs(r.FromNs),
+			WhyNot:  v.whyNotApprove(state.ProposedRetention, ""),
+			Periods: periodViews(r.Next),
+		}
 		if r.ApprovedBy != nil {
 			p.Proposal.Approved = v.actorLabel(r.ApprovedBy.Id)
 		}

@@ -187,8 +187,12 @@ const (
 )
 
 func (v *requestContext) exportPage(in url.Values) *ui.Export {
-	return &ui.Export{SessionFilter: filterView(in), Purposes: purposeOptions(in.Get("purpose")), MayAudit: v.mayOpen("exportLog"),
-		Separators: selectOption(in.Get("separator"), ui.Option{Value: "comma", Text: "Comma"}, ui.Option{Value: "semicolon", Text: "Semicolon"})}
+	return &ui.Export{
+		SessionFilter: filterView(in),
+		Purposes:      purposeOptions(in.Get("purpose")),
+		MayAudit:      v.mayOpen("exportLog"),
+		Separators:    selectOption(in.Get("separator"), ui.Option{Value: "comma", Text: "Comma"}, ui.Option{Value: "semicolon", Text: "Semicolon"}),
+	}
 }
 
 func (v *requestContext) showExport() error {

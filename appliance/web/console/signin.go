@@ -161,8 +161,13 @@ func (v *requestContext) showInvitation() error {
 	if err != nil {
 		return err
 	}
-	return v.render("Welcome", &ui.Invitation{Organisation: i.Organisation, Name: i.Name, Roles: roleNames(i.Roles),
-		Until: i.Until, Link: link})
+	return v.render("Welcome", &ui.Invitation{
+		Organisation: i.Organisation,
+		Name:         i.Name,
+		Roles:        roleNames(i.Roles),
+		Until:        i.Until,
+		Link:         link,
+	})
 }
 
 func (v *requestContext) acceptInvitation() error {

@@ -46,7 +46,8 @@ func (v *requestContext) tenantsPage() (*ui.Tenants, error) {
 		for _, r := range t.Requests {
 			request := ui.TenantRequest{ID: r.Id, Tenant: t.Id, Name: t.Name, Delete: r.Action == state.ActionDelete, Recipients: r.Recipients,
 				By: v.actorLabel(r.By.GetId()), Own: r.By.GetId() == v.who.Client, At: timeFromNs(r.AtNs), Expires: timeFromNs(r.UntilNs)}
-			request.WhyNot = v.whyNotApprove(map[bool]state.ProposalKind{true: state.ProposedTenantDeletion, false: state.ProposedTenantExport}[request.Delete], t.Id)
+			kind := map[bool]state.ProposalKind{true: state.ProposedTenantDeletion, false: state.ProposedTenantExport}[request.Delete]
+			request.WhyNot = v.whyNotApprove(kind, t.Id)
 			if r.ApprovedBy != nil {
 				request.Approver = v.actorLabel(r.ApprovedBy.Id)
 			}

@@ -194,7 +194,8 @@ func (p *person) open(t *testing.T, address string) *response {
 const pause = 400 * time.Millisecond
 
 // takesBack matches the operations that must ask first.
-var takesBack = regexp.MustCompile(`^(cancel|disable|discard|drop|end|lift|reject|remove|reopen|reset|retire|revoke|rollBack|suspend|undo|unlink|withdraw)[A-Z]`)
+var takesBack = regexp.MustCompile(
+	`^(cancel|disable|discard|drop|end|lift|reject|remove|reopen|reset|retire|revoke|rollBack|suspend|undo|unlink|withdraw)[A-Z]`)
 
 // Every form of the router keeps its input when it is refused, survives a reload, asks before it takes something back, and does
 // nothing to a record that has changed. No page offers what its user's roles do not allow.
@@ -352,7 +353,8 @@ func (w *walk) fillTestTenant(t *testing.T) {
 	w.home.Admin.Do(t, "DELETE", "/v1/users/"+leaver, nil).Want(t, 200)
 	w.home.Admin.Do(t, "POST", "/v1/connectors/secrets", json(`{"name":"registry"}`))
 	officer.Do(t, "PUT", "/v1/retention", json(`{"pictures":72,"templates":72,"results":72}`)).Want(t, 200)
-	w.home.Admin.Do(t, "POST", "/v1/settings", json(object{"document": "format: 1\nconnectors: [{name: registry, url: 'https://localhost/', send: [surname]}]"}))
+	w.home.Admin.Do(t, "POST", "/v1/settings",
+		json(object{"document": "format: 1\nconnectors: [{name: registry, url: 'https://localhost/', send: [surname]}]"}))
 	officer.Do(t, "POST", "/v1/rules", json(object{"document": ownRules})).Want(t, 200)
 	p.post(t, "/console/list-waiver", nil).want(t, 303)
 }
@@ -397,8 +399,11 @@ func (w *walk) fillCluster(t *testing.T, p *person) {
 	p.post(t, "/console/backups/setup", url.Values{"target": {w.folders[0]}, "keys": {w.folders[1]}, "secret": {secret}}).want(t, 303)
 	p.post(t, "/console/backups/tier", url.Values{"target": {w.folders[2]}, "after_days": {"30"}}).want(t, 303)
 	w.Home.Admin.Do(t, "PUT", "/v1/tenants/"+w.Tenant(t).ID+"/suspension", nil).Want(t, 200)
-	w.home.Admin.Do(t, "PUT", "/v1/provider", json(object{"issuer": "https://localhost/", "client": "gatehouse",
-		"groups": []object{{"name": "admins", "role": "tenant_admin"}}})).Want(t, 200)
+	w.home.Admin.Do(t, "PUT", "/v1/provider", json(object{
+		"issuer": "https://localhost/",
+		"client": "gatehouse",
+		"groups": []object{{"name": "admins", "role": "tenant_admin"}},
+	})).Want(t, 200)
 
 	issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: "console"})
 	require.NoError(t, err)

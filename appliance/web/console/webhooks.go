@@ -130,9 +130,9 @@ func deliveryFailureText(code string) string {
 
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
 func (v *requestContext) webhookDetail(w *api.Webhook) (*ui.WebhookDetail, error) {
-	p := &ui.WebhookDetail{Integration: v.newIntegration(), Webhook: v.webhookView(*w),
-		WebhookForm: v.webhookForm(w.Url, webhook.Subscription{Kinds: opt.Strings[string](opt.Value(w.Kinds)), Reference: opt.Value(w.WithSubjectRef),
-			Types: append(opt.Strings[string](opt.Value(w.Events)), opt.Value(w.AdditionalEvents)...)})}
+	events := webhook.Subscription{Kinds: opt.Strings[string](opt.Value(w.Kinds)), Reference: opt.Value(w.WithSubjectRef)}
+	events.Types = append(opt.Strings[string](opt.Value(w.Events)), opt.Value(w.AdditionalEvents)...)
+	p := &ui.WebhookDetail{Integration: v.newIntegration(), Webhook: v.webhookView(*w), WebhookForm: v.webhookForm(w.Url, events)}
 	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
 	if err != nil {
 		return nil, err
