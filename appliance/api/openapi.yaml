@@ -2145,7 +2145,7 @@ paths:
       tags: [administration]
       summary: Invite a person to sign in to the console
       description: |
-        The answer contains a link that works once, within 24 hours. The person opens it at
+        Give a `name` or a `login`. The answer contains a link that works once, within 24 hours. The person opens it at
         the address of the console, chooses a password or a passkey, and signs in with that
         from then on.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]

@@ -129,7 +129,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	reviews := review.New(people)
 	reviews.IsRevoked = links.IsWalletRevoked
 	figures := statistics.New(c.Store)
-	figures.Zone = c.Policies.Zone
+	figures.Zone = c.Policies.TimeZone
 	return Services{
 		Sessions:        sessions,
 		Capture:         links,

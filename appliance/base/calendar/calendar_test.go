@@ -14,7 +14,7 @@ import (
 func TestEachInstantHasOneDay(t *testing.T) {
 	for _, name := range []string{"", "America/New_York", "America/Havana", "America/Santiago", "Asia/Beirut", "Australia/Lord_Howe", "Pacific/Kiritimati"} {
 		zone, isKnown := calendar.LoadZone(name)
-		require.True(t, isKnown, name)
+		require.True(t, isKnown, "whether %q is known", name)
 		for date := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); date.Year() == 2026; date = date.AddDate(0, 0, 1) {
 			require.Equal(t, date, zone.Date(zone.Start(date)), "the start in %s", zone)
 			require.Equal(t, date.AddDate(0, 0, -1), zone.Date(zone.Start(date).Add(-1)), "before the start in %s", zone)
@@ -39,7 +39,7 @@ func TestDaysInNewYork(t *testing.T) {
 func TestUnknownZonesAndDates(t *testing.T) {
 	for _, name := range []string{"Local", "Europe/Atlantis", "../UTC"} {
 		_, isKnown := calendar.LoadZone(name)
-		assert.False(t, isKnown, name)
+		assert.False(t, isKnown, "whether %q is known", name)
 	}
 	for _, value := range []string{"31.3.2027", "2027-02-30", "1969-12-31", "2262-01-01"} {
 		_, err := calendar.ParseDate("until", value)

@@ -32,9 +32,9 @@ func TestHoldLastsItsWholeLastDay(t *testing.T) {
 	b := banktest.New(t)
 	b.AgreeSettings("time_zone: America/New_York")
 	s := b.Onboard("K-1", emeka)
-	zone, err := b.Policies.Zone(kyctest.Bank)
+	timeZone, err := b.Policies.TimeZone(kyctest.Bank)
 	require.NoError(t, err)
-	end := zone.End(zone.Date(b.Cluster.Now()).AddDate(0, 0, 3))
+	end := timeZone.End(timeZone.Date(b.Cluster.Now()).AddDate(0, 0, 3))
 	_, err = b.Retention.PlaceHold(t.Context(), b.Officer, s.Subject, "court order", end)
 	require.NoError(t, err)
 

@@ -165,8 +165,8 @@ func (r *Record) dueAt(p policy.RiskPeriod, rating string) time.Time {
 
 // Today returns the day that it is in a tenant's time zone.
 func (s *Service) Today(tenant string) (directory.Day, error) {
-	zone, err := s.policies.Zone(tenant)
-	return directory.DayOf(zone.Date(s.store.Now())), err
+	timeZone, err := s.policies.TimeZone(tenant)
+	return directory.DayOf(timeZone.Date(s.store.Now())), err
 }
 
 // Rate overrides a customer's rating, or with an empty one leaves it to the rules again. nextReview may be zero.

@@ -102,7 +102,7 @@ func (w *world) checkCustomers() {
 		isKnown := v.reference != "" && v.before.state != "" && v.state != state.Erased
 		if w.isTold && isKnown && v.status != v.before.status && !w.isRestoring {
 			told := w.lastEvent(v.subject)
-			w.expect("rule 9: each change of a status is told", told == cmp.Or(v.status, state.StatusNone), "%s is %q, and its event says %q", v, v.status, told)
+			w.expect("rule 9: each change of a status is told", told == cmp.Or(v.status, state.StatusNone), "%s is %q, but told as %q", v, v.status, told)
 		}
 	}
 }

@@ -179,7 +179,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Label:     "Time zone",
 			Inputs:    text,
 			Otherwise: "UTC",
-			Help:      "Such as Europe/Berlin. A day in a hold, a filter or a report is the whole day in this zone.",
+			Help:      "Such as Europe/Berlin. A day in a hold, a filter or a report is the whole day in this time zone.",
 		},
 		{Path: "statistics/keep_days", Label: "Keep statistics", Inputs: []Input{{Kind: Integer, Unit: "days"}}, Otherwise: "for good",
 			Help: "Older figures are deleted from the reports, from a day after the settings have changed. That cannot be undone."},

@@ -65,7 +65,7 @@ type documents struct {
 	Layouts  []*layout.Layout // those of Settings, parsed
 	// WalletAttributes holds what wallets are asked for. It is empty if none is accepted.
 	WalletAttributes []string
-	zone             calendar.Zone
+	timeZone         calendar.Zone
 	baseRules        *ruleset.Rules // the rules before the settings are applied
 	rules            *ruleset.Rules
 	settingsHash     string // of the settings' file; empty for the built-in ones and for a draft
@@ -76,12 +76,12 @@ type documents struct {
 }
 
 func newDocuments(rules *ruleset.Rules, s *Settings) *documents {
-	zone, _ := calendar.LoadZone(s.TimeZone) // the settings were checked
+	timeZone, _ := calendar.LoadZone(s.TimeZone) // the settings were checked
 	return &documents{
 		Settings:         s,
 		Layouts:          s.parsedLayouts(),
 		WalletAttributes: s.Wallet.Attributes,
-		zone:             zone,
+		timeZone:         timeZone,
 		baseRules:        rules,
 		rules:            rules.WithUrgency(s.urgency()),
 	}
@@ -277,13 +277,13 @@ func (m *Manager) FPIR(tenant string) (float64, error) {
 	return pack.DefaultFPIR, nil
 }
 
-// Zone returns the time zone in which a tenant's days begin.
-func (m *Manager) Zone(tenant string) (calendar.Zone, error) {
+// TimeZone returns the time zone in which a tenant's days begin.
+func (m *Manager) TimeZone(tenant string) (calendar.Zone, error) {
 	p, err := m.loadDocuments(tenant)
 	if err != nil {
 		return calendar.Zone{}, err
 	}
-	return p.zone, nil
+	return p.timeZone, nil
 }
 
 // MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any. The setting is retired.

@@ -81,7 +81,7 @@ type Settings struct {
 		Frames bool `json:"frames"`
 		Selfie bool `json:"selfie"` // and the frames; the template stays
 	} `json:"discard"`
-	// TimeZone is the IANA name of the zone in which the tenant's days begin; empty: UTC.
+	// TimeZone is the IANA name of the time zone in which the tenant's days begin; empty: UTC.
 	TimeZone   string `json:"time_zone"`
 	Statistics struct {
 		// KeepDays is the age at which the figures of the reports are deleted; 0 means never.

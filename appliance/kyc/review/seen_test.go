@@ -36,7 +36,9 @@ func TestRequestRestsOnWhatItsCallerSaw(t *testing.T) {
 			b.ActivateList(banktest.Entry("w-1", banktest.Yuki, ""))
 			s := b.OpenCase("K-1", banktest.Emeka)
 			of, ctx := state.CaseID(s.Id), t.Context()
-			tab, oldTab, retry := looking(t, b, b.Officer, s.Id), looking(t, b, b.Officer, s.Id), looking(t, b, b.Officer, s.Id)
+			tab := looking(t, b, b.Officer, s.Id)
+			oldTab := looking(t, b, b.Officer, s.Id)
+			retry := looking(t, b, b.Officer, s.Id)
 
 			_, err := b.Reviews.AddNote(ctx, b.Reviewer, of, "I have rung the branch", nil)
 			require.NoError(t, err)

@@ -231,7 +231,7 @@ func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string
 }
 
 // Reopen returns a decided case and its session to review. Only compliance can reopen its own cases, and what the
-// rules have decided. The note must say why. Two people decide a reopened rejection.
+// rules have decided. Two people decide a reopened rejection.
 func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
 	row, err := s.loadCaseOrDecision(c.Tenant, of)
 	if err != nil {
@@ -240,10 +240,6 @@ func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, 
 	if _, err := allowedQueues(c, row.Desk); err != nil {
 		return nil, err
 	}
-	if err := records.CheckReason("note", note); err != nil {
-		return nil, err
-	}
-
 	e := caseEvent(c, audit.ReviewOpen, row)
 	e.Reason = "reopened"
 	sealed, err := s.sealNote(e, row, note)

@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -46,10 +45,6 @@ func (s *Service) Correct(ctx context.Context, c access.Caller, of, note string,
 		return nil, err
 	}
 	if _, err := allowedQueues(c, row.Desk); err != nil {
-		return nil, err
-	}
-
-	if err := records.CheckReason("note", note); err != nil {
 		return nil, err
 	}
 

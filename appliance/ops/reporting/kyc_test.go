@@ -77,8 +77,17 @@ func newBank(t *testing.T) *bank {
 	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
 	people := &standing.Service{Store: st, Screening: lists, Policies: policies, Models: &packs.Set{}, Faces: noSelfies{}}
-	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(people), Screening: lists, AuditLog: log,
-		Customers: customers.New(people, nil, nil), Pictures: b, Names: b, Version: "test", Installation: reporting.Installation{Policies: policies}})
+	b.Service = reporting.New(reporting.Config{
+		Store:        st,
+		Reviews:      review.New(people),
+		Screening:    lists,
+		AuditLog:     log,
+		Customers:    customers.New(people, nil, nil),
+		Pictures:     b,
+		Names:        b,
+		Version:      "test",
+		Installation: reporting.Installation{Policies: policies},
+	})
 	b.subject = st.NewID(id.Subject)
 	return b
 }

@@ -1,11 +1,13 @@
 package console
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/records"
@@ -31,24 +33,21 @@ func (v *requestContext) releaseCase() error {
 	return v.redirect("/console/queue", "done", "released")
 }
 
-func (v *requestContext) reopenCase() error {
-	c, err := v.Reviews.Reopen(v.ctx(), v.who, v.r.PathValue("case"), v.r.PostForm.Get("note"), v.idem)
+func (v *requestContext) reopenCase() error { return v.reopen(v.Reviews.Reopen, "reopened") }
+
+func (v *requestContext) correctCase() error { return v.reopen(v.Reviews.Correct, "correcting") }
+
+// reopen gives a decided session a case again, and claims that if the form says so. Staff must say why. The API's note is optional,
+// because released programs send none.
+func (v *requestContext) reopen(do func(context.Context, access.Caller, string, string, *proposal.Idempotency) (*review.Case, error), done string) error {
+	if err := records.CheckReason("note", v.typed("note")); err != nil {
+		return err
+	}
+	c, err := do(v.ctx(), v.who, v.r.PathValue("case"), v.typed("note"), v.idem)
 	if err != nil {
 		return err
 	}
-	return v.showReopened(c, "reopened")
-}
 
-func (v *requestContext) correctCase() error {
-	c, err := v.Reviews.Correct(v.ctx(), v.who, v.r.PathValue("case"), v.r.PostForm.Get("note"), v.idem)
-	if err != nil {
-		return err
-	}
-	return v.showReopened(c, "correcting")
-}
-
-// showReopened leads to a case that the user has just opened, and claims it if the form says so.
-func (v *requestContext) showReopened(c *review.Case, done string) error {
 	if v.r.PostForm.Get("then") == "take" {
 		_, _ = v.Reviews.Claim(v.ctx(), v.who.Unconditional(), c.ID, nil) // if that fails, the page says who has it, or offers it
 	}

@@ -271,7 +271,7 @@ func (v *requestContext) exportCustomer() error {
 func (v *requestContext) setRelationship() error {
 	at := calendar.Zone.Start
 	if v.typed("state") == state.RelationshipEnded { // retention must not begin before the day is over
-		at = func(zone calendar.Zone, date time.Time) time.Time { return zone.Latest(date, v.Now()) }
+		at = func(timeZone calendar.Zone, date time.Time) time.Time { return timeZone.Latest(date, v.Now()) }
 	}
 	since, err := v.parseDay("since", v.r.PostForm.Get("since"), at)
 	if err == nil && v.r.PostForm.Get("state") == state.RelationshipEnded && v.r.PostForm.Get("confirm") == "" {

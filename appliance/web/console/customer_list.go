@@ -33,7 +33,7 @@ func riskStatus(rating string) ui.Status {
 
 // dueDay describes a day by which something must be done, which may be zero.
 func (v *requestContext) dueDay(t time.Time) (d ui.DueDay) {
-	if today := directory.DayOf(v.zone().Date(v.Now())); !t.IsZero() {
+	if today := directory.DayOf(v.timeZone().Date(v.Now())); !t.IsZero() {
 		d = ui.DueDay{Text: t.Format(ui.DayLayout), Past: directory.DayOf(t) < today, Near: directory.DayOf(t) <= today+customers.NoticeDays}
 	}
 	return d

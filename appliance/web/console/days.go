@@ -8,15 +8,15 @@ import (
 	"gatehouse/ui"
 )
 
-// zone returns the time zone in which the tenant's days begin. A page whose settings cannot be read is still shown, by UTC.
-func (v *requestContext) zone() calendar.Zone {
-	zone, _ := v.Policies.Zone(v.who.Tenant)
-	return zone
+// timeZone returns the time zone in which the tenant's days begin. A page whose settings cannot be read is still shown, by UTC.
+func (v *requestContext) timeZone() calendar.Zone {
+	timeZone, _ := v.Policies.TimeZone(v.who.Tenant)
+	return timeZone
 }
 
 // dayText returns the day of a stored time.
 func (v *requestContext) dayText(ns int64) string {
-	return v.zone().StoredDate(timeFromNs(ns)).Format(ui.DayLayout)
+	return v.timeZone().StoredDate(timeFromNs(ns)).Format(ui.DayLayout)
 }
 
 // parseDay parses a date field, and returns the instant that at picks of that day, or the zero time if the field is empty.
@@ -25,8 +25,8 @@ func (v *requestContext) parseDay(name, value string, at func(calendar.Zone, tim
 	if err != nil || date.IsZero() {
 		return date, err
 	}
-	zone, err := v.Policies.Zone(v.who.Tenant)
-	return at(zone, date), err
+	timeZone, err := v.Policies.TimeZone(v.who.Tenant)
+	return at(timeZone, date), err
 }
 
 // parseDays parses the fields "after" and "before" of a range of days. The range includes the whole last day.

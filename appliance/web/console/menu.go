@@ -110,7 +110,7 @@ func (v *requestContext) menuTab(p menuPage) ui.Link {
 	case p.operation == "openApprovals":
 		tab.Count, tab.Partial, _ = v.Approvals.Count(v.ctx(), v.who)
 	case p.due == directory.ReviewDue && v.mayOpen("reviewCustomer"):
-		tab.Count = v.Subjects.Directory.CountReviews(v.who.Tenant, directory.DayOf(v.zone().Date(v.Now()))+customers.NoticeDays)
+		tab.Count = v.Subjects.Directory.CountReviews(v.who.Tenant, directory.DayOf(v.timeZone().Date(v.Now()))+customers.NoticeDays)
 	case p.operation == "openSessions" && !v.mayOpen("openCustomers"):
 		tab.Key = "s" // for a teller, this page is Customers
 	}

@@ -16,7 +16,8 @@ import (
 // needlessly, but never acts on something newer than the page shows.
 func (v *requestContext) readVersions() error {
 	page, isOne := access.ObjectOf(v.pagePath())
-	if v.versions = map[state.Object]string{}; page.Kind == "" || v.who.Client == "" {
+	v.versions = map[state.Object]string{}
+	if page.Kind == "" || v.who.Client == "" {
 		return nil
 	}
 	return v.State.View(func(s *state.View) error {

@@ -54,7 +54,7 @@ func (v *requestContext) loadFigures() (*figures, error) {
 			f.chosen.Set(name, value)
 		}
 	}
-	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.zone().String()), Branch: in.Get("branch")}
+	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.timeZone().String()), Branch: in.Get("branch")}
 	if location, err := time.LoadLocation(q.Zone); err == nil { // if not, Report says what is wrong
 		f.now = f.now.In(location)
 	}

@@ -158,8 +158,8 @@ func (s *Server) endOfHold(r *request, in api.HoldRequest) (time.Time, error) {
 	if err != nil {
 		return day, err
 	}
-	zone, err := s.Policies.Zone(r.who.Tenant)
-	return zone.End(day), err
+	timeZone, err := s.Policies.TimeZone(r.who.Tenant)
+	return timeZone.End(day), err
 }
 
 func (s *Server) clearHold(r *request, object string) (*api.Hold, error) {
