@@ -37,7 +37,9 @@ func TestKeysEnd(t *testing.T) {
 func TestCertificateIsCompleteAfterADay(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond} }))
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
+		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, Pause: 1} // these two do not go by the node's clock
+	}))
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	gone := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
 	office.Do(t, "DELETE", "/v1/subjects/"+gone+"?reason=subject_request", nil).Want(t, 200)
@@ -46,13 +48,15 @@ func TestCertificateIsCompleteAfterADay(t *testing.T) {
 	}
 	require.Equal(t, "false", certificate().Text(t, "complete"), "at once")
 
-	const step = 20 * time.Minute // a longer one would count as a jump of the clock
 	var passed time.Duration
 	testwait.Until(t, func() bool {
-		if passed < 24*time.Hour {
-			passed += step
-			n.Clock.Advance(step)
+		step := 20 * time.Minute   // a longer one would count as a jump of the clock
+		if passed >= 6*time.Hour { // the node is at work, and must keep up
+			step = time.Minute
 		}
+		passed += step
+		require.Less(t, passed, 24*time.Hour, "the time until the certificate is complete")
+		n.Clock.Advance(step)
 		op.Create(t) // tells the state the time, and grows the log
 		return certificate().Text(t, "complete") == "true"
 	}, func() string { return string(certificate().Body) })
