@@ -164,6 +164,7 @@ type CustomerHold struct {
 	OnSession    bool
 	Reason, By   string // empty unless the user may read holds
 	Since, Until time.Time
+	LastDay      string // if it ends with a day
 }
 
 // ErasureStatus says how far an erasure has come.

@@ -61,6 +61,7 @@ type DueDeletion struct {
 
 // Hold is a legal hold on a person or a session.
 type Hold struct {
+	LastDay string // if it ends with a day
 	api.Hold
 	Name, Reference string // empty unless the user may see them
 }

@@ -29,12 +29,13 @@ type ConsentText struct{ Language, Text string }
 
 // CounterForm holds the fields with which staff verify a customer who is with them, in a new session or an open one.
 type CounterForm struct {
-	Consent   *ConsentForm // nil if the customer has consented
-	Files     []FileField
-	Formats   string
-	TakesChip bool
-	MayAttend bool // the user can state that the customer is with them
-	MayWaive  bool // unusable pictures can be left to a reviewer
+	HasAttended bool         // the user has vouched for an earlier selfie
+	Consent     *ConsentForm // nil if the customer has consented
+	Files       []FileField
+	Formats     string
+	TakesChip   bool
+	MayAttend   bool // the user can state that the customer is with them
+	MayWaive    bool // unusable pictures can be left to a reviewer
 }
 
 // NewVerification is the form with which staff upload a customer's pictures, or send the customer a link.

@@ -2,6 +2,7 @@ package form
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"mime/multipart"
@@ -16,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
+	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -129,13 +131,14 @@ func upload(t *testing.T, cut int, pairs ...string) (*Submission, *http.Request)
 
 	r := httptest.NewRequest(http.MethodPost, "/a", bytes.NewReader(b.Bytes()[:b.Len()-cut]))
 	r.Header.Set("Content-Type", w.FormDataContentType())
-	s, err := Read(httptest.NewRecorder(), r, Options{Text: 4000, Files: 10, Hidden: []string{"key"}, Open: func(sealed string) (string, []byte, error) {
+	open := func(sealed string) (string, []byte, error) {
 		name, data, found := strings.Cut(sealed, ":")
 		if !found {
 			return "", nil, errExpired
 		}
 		return name, []byte(data), nil
-	}})
+	}
+	s, err := Read(httptest.NewRecorder(), r, Options{Text: 4000, Files: 10, Memory: semaphore.NewWeighted(100), Hidden: []string{"key"}, Open: open})
 	require.NoError(t, err)
 	return s, r
 }
@@ -190,4 +193,28 @@ func TestIncompleteUploadsFail(t *testing.T) {
 	s, _ = upload(t, 0, "photo", strings.Repeat("x", 10*chunkSize), "note", "n")
 	require.ErrorIs(t, s.Finish(), ErrTooLarge)
 	assert.True(t, s.Partial, "Partial")
+}
+
+func TestKeptFilesShareTheMemory(t *testing.T) {
+	s, _ := upload(t, 0, "photo", "small", "scan", "tiny", keptPrefix+"other", "o.jpg:old", "note", "n")
+	request, end := context.WithCancel(t.Context())
+	s.request = request
+	require.True(t, s.options.Memory.TryAcquire(95), "the share of other requests")
+	require.ErrorIs(t, s.Finish(), ErrNoMemory)
+	assert.Equal(t, []*File{{"photo", "photo.jpg", []byte("small")}, {"scan", "scan.jpg", nil}}, s.Files)
+	assert.Equal(t, "n", s.Values.Get("note"))
+
+	end()
+	require.NoError(t, s.options.Memory.Acquire(t.Context(), 5))
+}
+
+func TestOutdatedInput(t *testing.T) {
+	p := newPage(sent(url.Values{"role": {"a", "b"}, "answer": {"yes"}, "note": {"mine"}, "size": {"S"}, "full_name": {"Mine"}}))
+	p.IsOutdated = true
+	page := complete(p, strings.NewReplacer(`value="a" checked`, `value="a"`, `"Old"`, `"Theirs"`).Replace(sample))
+	for _, want := range []string{`value="a">`, `value="b" checked>`, "<li>Changed: Roles</li>", `value="yes"><span class="error">You had chosen`,
+		"mine</textarea>", "<option selected>S", `value="Mine"`, "would replace “<bdi>Theirs"} {
+		assert.Contains(t, page, want)
+	}
+	assert.NotContains(t, page, "Changed: Note")
 }

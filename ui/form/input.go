@@ -28,12 +28,14 @@ const (
 	keptPrefix = ownPrefix + "kept." // followed by the name of a file's control
 )
 
-// A control's entry in shownField is its kind, the digest of its initial values, and its label if it takes text.
+// A control's entry in shownField is its kind, the digest of its initial values, and its label if it takes text, or else
+// the digest of each of those values.
 const (
-	textKind   = "t"
-	choiceKind = "c"
-	secretKind = "s"
-	digestSize = 8
+	textKind    = "t"
+	choiceKind  = "c"
+	secretKind  = "s"
+	entriesKind = "e"
+	digestSize  = 8
 )
 
 // Field is a name with a value.

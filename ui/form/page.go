@@ -18,7 +18,7 @@ type Mistake struct{ Field, Text string }
 //
 // The page's element with the attribute data-mistakes gets a list item for each mistake, and the one with data-unplaced a
 // term for each input that has no control any more. A form with data-carries is never filled, and one that is filled gets
-// data-unsent.
+// data-unsent. Elements with data-entry are the page's history.
 type Page struct {
 	Address string
 	// Hidden returns the fields for the POST form with an action. One that the form has already, or that has no value, is left out.
@@ -26,6 +26,9 @@ type Page struct {
 	// Inputs are put back into their forms. The mistakes are in the first.
 	Inputs   []*Input
 	Mistakes []Mistake
+	// IsOutdated is set if the page has changed since the inputs were entered. It then says what is new, and asks for their
+	// answers again.
+	IsOutdated bool
 	// Seal encrypts a file for Options.Open. It returns "" if the file must be chosen again.
 	Seal func(*File) string
 }
@@ -35,6 +38,7 @@ type document struct {
 	forms              []*pageForm
 	ids, labels        map[string]*node // by their ID, and by that of their control
 	mistakes, unplaced *node
+	entries            []string
 }
 
 // pageForm is a form with its controls, wherever they stand.
@@ -57,13 +61,19 @@ func (p *Page) Complete(page []byte) []byte {
 	refused := &pageForm{}
 	for i, in := range p.Inputs {
 		f := d.formOf(in, p.Address)
-		d.fill(f, in)
+		if p.IsOutdated {
+			d.showChanges(f, in)
+		}
+		d.fill(f, in, p.IsOutdated)
 		if i == 0 {
 			refused = f
 			p.keepFiles(d, f, in, p.Mistakes)
 		} else {
 			p.keepFiles(d, f, in, nil)
 		}
+	}
+	if p.IsOutdated && len(p.Inputs) > 0 {
+		d.showNewEntries(p.Inputs[0])
 	}
 	for _, m := range p.Mistakes {
 		d.mark(refused, m)
@@ -98,6 +108,8 @@ func newDocument(elements []*node, path string) *document {
 			d.mistakes = n
 		case n.has("data-unplaced"):
 			d.unplaced = n
+		case n.has("data-entry"):
+			d.entries = append(d.entries, strings.Join(strings.Fields(n.content()), " "))
 		}
 	}
 	delete(d.ids, "")
@@ -148,10 +160,14 @@ func (p *Page) addHidden(d *document, f *pageForm) {
 		case textKind:
 			shown.Set(c.name, kind+digest(c.values())+d.label(c))
 		case choiceKind:
-			shown.Set(c.name, kind+digest(c.values()))
+			shown.Set(c.name, kind+digest(c.values())+digests(c.values()))
 		case secretKind:
 			shown.Set(c.name, kind+digest(nil))
 		}
+	}
+
+	if len(d.entries) > 0 {
+		shown.Set(entriesKey, entriesKind+digests(d.entries))
 	}
 
 	var added []*node
@@ -189,10 +205,10 @@ func (d *document) formOf(in *Input, address string) *pageForm {
 }
 
 // fill puts an input into its form. What the user has left alone keeps the page's value, which may be newer.
-func (d *document) fill(f *pageForm, in *Input) {
+func (d *document) fill(f *pageForm, in *Input, isOutdated bool) {
 	for _, c := range f.controls {
-		values, isSent := in.Values[c.name]
-		isUnknown := len(in.shown) == 0 && (isSent || !in.Partial)
+		values := c.merge(in)
+		isUnknown := len(in.shown) == 0 && (in.Values.Has(c.name) || !in.Partial)
 		if !in.Edited(c.name) && !isUnknown {
 			continue
 		}
@@ -202,6 +218,10 @@ func (d *document) fill(f *pageForm, in *Input) {
 				c.annotate(markup(`<span class="hint">For your safety, enter this again.</span>`))
 			}
 		case textKind, choiceKind:
+			if isOutdated && in.isAnswer(c) {
+				d.askAgain(c, values)
+				continue
+			}
 			if digest(values) != digest(c.values()) {
 				c.elements[0].reveal()
 				f.toggle("data-unsent", true)

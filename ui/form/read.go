@@ -3,6 +3,7 @@ package form
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"mime"
@@ -11,12 +12,15 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // These errors say why a form was not read.
 var (
 	ErrTooLarge  = errors.New("the form is too large")
 	ErrMalformed = errors.New("the form cannot be read")
+	ErrNoMemory  = errors.New("there is no memory for a kept file")
 )
 
 const (
@@ -31,6 +35,8 @@ const (
 type Options struct {
 	// Text limits the bytes of all fields that are no files, and Files those of the files that are kept in memory.
 	Text, Files int
+	// Memory limits the bytes of files that all requests keep together. A request holds its share until its context ends.
+	Memory *semaphore.Weighted
 	// Hidden names the fields that Page.Hidden adds. A multipart body is passed on without them.
 	Hidden []string
 	// Open returns the name and content of a file that Page.Seal has encrypted.
@@ -44,6 +50,7 @@ type Submission struct {
 	Others []*Input
 
 	options Options // with what is left of the limits
+	request context.Context
 	body    io.Reader
 	parts   *multipart.Reader
 	ended   error     // io.EOF after the last part
@@ -63,6 +70,7 @@ func Read(w http.ResponseWriter, r *http.Request, o Options) (*Submission, error
 	s := &Submission{
 		Input:   &Input{Action: r.URL.Path, Values: url.Values{}},
 		options: o,
+		request: r.Context(),
 		ended:   io.EOF,
 	}
 	var err error
@@ -197,7 +205,11 @@ func (s *Submission) restore(field string, p io.Reader) error {
 	if slices.Contains(s.chosen, field) {
 		return nil
 	}
-	sealed, err := readAtMost(p, s.options.Text+2*s.options.Files) // encoded as text, a file is larger
+	sealed, err := readAtMost(reserving{s, p}, s.options.Text+2*s.options.Files) // encoded as text, a file is larger
+	if errors.Is(err, ErrNoMemory) {
+		s.lost = ErrNoMemory
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -223,7 +235,7 @@ func (s *Submission) copyChunk() error {
 	chunk := s.passed.Bytes()[start:]
 
 	f := s.Files[len(s.Files)-1]
-	if f.Data != nil && len(chunk) <= s.roomForFiles() {
+	if f.Data != nil && len(chunk) <= s.roomForFiles() && s.reserve(len(chunk)) {
 		f.Data = append(f.Data, chunk...)
 	} else {
 		f.Data = nil
@@ -234,6 +246,30 @@ func (s *Submission) copyChunk() error {
 		return nil
 	}
 	return malformed(err)
+}
+
+// reserve takes bytes from Options.Memory, and reports whether they were available.
+func (s *Submission) reserve(n int) bool {
+	memory := s.options.Memory
+	if !memory.TryAcquire(int64(n)) {
+		return false
+	}
+	context.AfterFunc(s.request, func() { memory.Release(int64(n)) })
+	return true
+}
+
+// reserving is a reader whose bytes count against Options.Memory.
+type reserving struct {
+	s      *Submission
+	source io.Reader
+}
+
+func (r reserving) Read(p []byte) (int, error) {
+	n, err := r.source.Read(p)
+	if !r.s.reserve(n) {
+		return 0, ErrNoMemory
+	}
+	return n, err
 }
 
 func (s *Submission) roomForFiles() int {

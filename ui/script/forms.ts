@@ -56,6 +56,18 @@ addEventListener("input", (): void => {
   sending = false;
 });
 
+// A download leaves the page where it is, so the refusal of the last attempt must go now. If this one fails, too, a new page comes.
+addEventListener("submit", (e: SubmitEvent): void => {
+  if (!(e.target as HTMLFormElement).matches("main [method=post]:not([data-keep])")) return;
+  for (const old of document.querySelectorAll("#trouble, .error[id^=error-]")) old.remove();
+  for (const field of document.querySelectorAll("[aria-invalid]")) field.removeAttribute("aria-invalid");
+});
+
+// The field of an option that is not chosen does not count, but half a date in it would stop the form.
+addEventListener("change", (): void => {
+  for (const field of document.querySelectorAll<HTMLInputElement>(".option:not(:has(:checked)) + input:invalid")) field.value = "";
+});
+
 addEventListener("beforeunload", (e: BeforeUnloadEvent): void => {
   if (!sending && unsent().length > 0) e.preventDefault();
 });

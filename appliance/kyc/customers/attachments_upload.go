@@ -2,6 +2,7 @@ package customers
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -64,8 +65,12 @@ func (u *attachmentUpload) begin() error {
 		return nil
 	}
 	if u.class = recordingType(head); u.class == "" {
+		advice := "convert a recording to MP4, and a document to PDF"
+		if bytes.HasPrefix(head, []byte("--")) { // a multipart body
+			advice = "send the file itself, and no form"
+		}
 		return problem.New(problem.NotAPicture, "the file is empty, or neither a recording (MP4, MOV or WebM) nor in one of the formats %s",
-			format.Names()).WithField("file").WithAdvice("send the file itself, and no form; convert a recording to MP4, and a document to PDF")
+			format.Names()).WithField("file").WithAdvice(advice)
 	}
 	u.isRecording = true
 	return nil

@@ -245,7 +245,8 @@ func (s *Service) resolveRange(ctx context.Context, name string, h eventlog.LogH
 			to).WithField("to").WithAdvice("choose an end that is not before the start")
 	}
 	if to == 0 {
-		return 0, 0, problem.New(problem.NotFound, "there is no event before the end of the range").WithAdvice("choose a later end")
+		return 0, 0, problem.New(problem.NotFound, "there is no event before the end of the range").WithAdvice("choose a later end").
+			WithHeading("There is nothing to export")
 	}
 	return from, to, nil
 }

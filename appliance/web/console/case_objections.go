@@ -73,6 +73,7 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 		described = append(described, api.Objection{Reason: state.ReasonSameFace, Session: &c.SameFaceAs,
 			Text: "Somebody with this face had a screening alert or a true match when the case was opened."})
 	}
+	isAppeal := slices.ContainsFunc(described, func(o api.Objection) bool { return o.Reason == state.ReasonAppealed })
 	for i, o := range described {
 		view := ui.Objection{Title: review.ShortReason(o.Reason), Text: o.Text, Session: opt.Value(o.Session), Entry: opt.Value(o.BlocklistEntry)}
 		view.Topic = string(question.TopicOf(o.Reason))
@@ -82,6 +83,9 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 		case i < len(verdict.Objections) && verdict.Objections[i].OfPhotograph:
 			view.Title, view.Topic = "Imported photograph", string(question.Photograph)
 		case o.Reason != state.ReasonSharedFinding:
+		case isAppeal && (view.Session == c.Session || slices.Contains(verdict.Followers, view.Session)): // nobody is their own look-alike
+			view.Title = "Finding under appeal"
+			view.Topic = string(question.Reopened)
 		case opt.Value(o.Confirmed):
 			view.Title = "Confirmed finding"
 		default:

@@ -22,8 +22,11 @@ func topicsOf(p *ui.Case, c *review.Case) map[question.Topic]bool {
 	for _, o := range p.Objections {
 		asked[question.Topic(o.Topic)] = true
 	}
+	isAppeal := asked[question.Reopened]
 	for _, code := range c.Reasons {
-		if code != standing.ReasonOtherFace || !asked[question.Photograph] {
+		// An appeal asks about an entry or a finding only if an objection shows that it is not the rejection's own.
+		mayBeOwn := isAppeal && (code == "blocklist.face" || code == "duty.blocklist" || code == state.ReasonSharedFinding)
+		if !mayBeOwn && (code != standing.ReasonOtherFace || !asked[question.Photograph]) {
 			asked[question.TopicOf(code)] = true
 		}
 	}

@@ -239,6 +239,11 @@ func (b *tab) audit(name string, all ...display) {
 		for _, f := range found {
 			b.t.Errorf("%s, %s: accessibility fault: %s", name, l.name, f)
 		}
+		if l.width >= 1280 {
+			cut := evaluate[[]string](b, `[...document.querySelectorAll("main .scroll:has(table)")].filter((e) => e.scrollWidth > e.clientWidth + 1)
+				.map((e) => e.ariaLabel + ": " + e.scrollWidth + " px in " + e.clientWidth)`)
+			assert.Empty(b.t, cut, "%s, %s: the tables that do not fit", name, l.name)
+		}
 		if wide := evaluate[int](b, `document.documentElement.scrollWidth - document.documentElement.clientWidth`); wide > 0 {
 			b.t.Errorf("%s, %s: the page is %d px too wide: %s", name, l.name, wide,
 				evaluate[string](b,

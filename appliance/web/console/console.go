@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/api"
@@ -101,6 +103,8 @@ type Console struct {
 	ui      *ui.UI
 	pages   map[string]route // keyed by operation
 	reports *cspReporter
+
+	keptMemory *semaphore.Weighted // bytes of the files that may travel back in a page
 }
 
 // New returns a Console.
@@ -110,6 +114,7 @@ func New(c Config) (*Console, error) {
 		return nil, err
 	}
 	out := &Console{Config: c, ui: look, pages: map[string]route{}, reports: &cspReporter{log: c.Log, now: c.Now}}
+	out.keptMemory = semaphore.NewWeighted(maxKeptMemory)
 	for _, p := range routeTable() {
 		out.pages[p.Operation] = p
 	}

@@ -245,6 +245,7 @@ func (v *requestContext) openCases(u *customers.Profile) (all []ui.OpenCase) {
 func (v *requestContext) customerHolds(holds []*command.Hold) (all []ui.CustomerHold, err error) {
 	for _, h := range holds {
 		one := ui.CustomerHold{ID: h.Object, OnSession: id.Check(id.Session, h.Object) == nil, Since: timeFromNs(h.CreatedNs), Until: timeFromNs(h.UntilNs)}
+		one.LastDay = v.lastDay(one.Until)
 		if v.mayOpen("setHold") {
 			one.By = v.Staff.Name(v.who.Tenant, h.By.GetId())
 			held, err := v.Retention.GetHold(v.ctx(), v.who, h.Object)

@@ -19,6 +19,16 @@ func (v *requestContext) dayText(ns int64) string {
 	return v.timeZone().StoredDate(timeFromNs(ns)).Format(ui.DayLayout)
 }
 
+// lastDay returns the day that ends at an instant, or "" if none does.
+func (v *requestContext) lastDay(end time.Time) string {
+	timeZone := v.timeZone()
+	day := timeZone.Date(end.Add(-time.Second))
+	if end.IsZero() || !timeZone.End(day).Equal(end) {
+		return ""
+	}
+	return day.Format(ui.DayLayout)
+}
+
 // parseDay parses a date field, and returns the instant that at picks of that day, or the zero time if the field is empty.
 func (v *requestContext) parseDay(name, value string, at func(calendar.Zone, time.Time) time.Time) (time.Time, error) {
 	date, err := calendar.ParseDate(name, value)

@@ -24,6 +24,9 @@ const (
 	maxForm = 512 << 10
 	// maxKeptFiles limits the files that travel back in a page. A verification's three pictures have 4 MB each as phones save them.
 	maxKeptFiles = 32 << 20
+	// maxKeptMemory limits what all requests hold of such files. It fits the largest form that comes back: sealed, opened and kept again.
+	// It is apart from the memory for buffered forms, or keeping a picture could leave no room to verify it.
+	maxKeptMemory = 3 * maxKeptFiles
 )
 
 // submit takes a form through the steps that all forms share, and then to its handler.
@@ -55,6 +58,7 @@ func (v *requestContext) parseForm() (err error) {
 	isUpload := v.pages[v.operation].HasTrait(access.Bulk) || v.operation == "addBlocked"
 	limits := form.Options{
 		Text:   maxForm,
+		Memory: v.keptMemory,
 		Hidden: []string{"key", "seen"},
 		Open:   v.openFile,
 	}
@@ -74,6 +78,8 @@ func (v *requestContext) parseForm() (err error) {
 	case errors.As(err, new(*problem.Problem)):
 	case errors.Is(err, form.ErrTooLarge):
 		return problem.New(problem.TooLarge, "the form is too large").WithAdvice("shorten the text, or send the file by itself")
+	case errors.Is(err, form.ErrNoMemory):
+		return problem.New(problem.Overloaded, "too many uploads of large pictures are already running")
 	case errors.Is(err, form.ErrMalformed):
 		return problem.New(problem.Malformed, "the form cannot be read").WithAdvice("send it again")
 	}
@@ -117,9 +123,10 @@ func (v *requestContext) completeForms(page []byte) []byte {
 		Hidden: func(action string) []form.Field {
 			return []form.Field{{Name: "key", Value: key}, {Name: "seen", Value: v.seen(action)}}
 		},
-		Inputs:   v.inputs,
-		Mistakes: v.mistakes,
-		Seal:     v.sealFile,
+		Inputs:     v.inputs,
+		Mistakes:   v.mistakes,
+		IsOutdated: v.isOutdated(),
+		Seal:       v.sealFile,
 	}
 	return p.Complete(page)
 }

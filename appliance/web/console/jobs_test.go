@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/state"
 	"gatehouse/store/testtier"
 )
 
@@ -192,4 +193,79 @@ func TestProfileFitsALaptop(t *testing.T) {
 	assert.True(t, evaluate[bool](b, `[...document.querySelectorAll("main .scroll")].every((e) => e.scrollWidth <= e.clientWidth)`), "whether the tables fit")
 	b.goTo("/console/audit")
 	b.waitAndAudit("audit-engagement", `document.getElementById("sample")`)
+}
+
+func TestAppealDoesNotAskAboutItsOwnEntry(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	carla, at := newUser(t, n, home, "Carla", access.Compliance), "/console/cases/"+state.CaseID(verifyEvidence(t, home, "K-1").Text(t, "id"))
+	reopen := func() *response {
+		carla.post(t, at+"/reopen", url.Values{"note": {"a second look"}}).want(t, 303)
+		carla.post(t, at+"/claim", nil).want(t, 303)
+		return carla.get(t, at).want(t, 200)
+	}
+	reopen()
+	carla.post(t, at+"/decide", url.Values{"outcome": {state.ReasonForged}, "blocklist": {"on"}}).want(t, 303)
+	reopen().has(t, "an approval removes that entry", "On a second look").lacks(t, "a look-alike")
+}
+
+func TestEachSelfieNeedsItsOwnAttendance(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
+	p := newUser(t, n, home, "Otto", access.Operator)
+	first := verificationForm(t, good, appliancetest.Outcome(t, "liveness.doubtful"), "attended", "yes")
+	at := p.upload(t, "POST", newVerification, first).want(t, 303).header.Get("Location")
+	awaitSession(t, home, at)
+
+	retake := p.get(t, at).want(t, 200).has(t, "The customer is with me", "without glare").form(t, "/progress").with("selfie", string(good))
+	p.submit(t, retake).want(t, 400).has(t, `id="error-attended"`)
+	p.submit(t, retake.with("attended", "yes")).want(t, 303)
+	assert.Equal(t, state.Approved, awaitSession(t, home, at))
+}
+
+func TestRefusalsInPlainWords(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	s := verifyEvidence(t, home, "K-1")
+	carla, key := newUser(t, n, home, "Carla", access.Compliance), home.Key(t, access.Compliance)
+	at, subject := "/console/sessions/"+s.Text(t, "id"), "/v1/subjects/"+s.Text(t, "subject")
+
+	carla.post(t, "/console/audit/export", url.Values{"before": {"2001-01-01"}}).want(t, 404).has(t, "There is nothing to export").lacks(t, "Not found")
+	carla.upload(t, "POST", at+"/attachments", formOf(t, "purpose", "review", "title", "Letter", "file", "plain text")).
+		has(t, "Convert a recording").lacks(t, "no form")
+	refused := key.Do(t, "DELETE", subject+"?reason=legal", nil, `If-Match: "zz"`).Want(t, 400)
+	assert.Contains(t, refused.Text(t, "detail"), "that this API has sent")
+
+	key.Do(t, "DELETE", subject+"?reason=legal", nil).Want(t, 200)
+	page := carla.post(t, at+"/report", url.Values{"purpose": {"audit"}}).want(t, 410).page
+	assert.NotContains(t, page, "</strong> The person was erased.")
+}
+
+func TestStaleRefusalsLeaveTheBrowser(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	b := openTab(t, n, newUser(t, n, n.TestTenant(t, "specimens"), "Clara", access.Compliance, access.Operator))
+	export := func(nonce string) {
+		evaluate[string](b, `document.querySelector("[name=nonce]").value = "`+nonce+`"`)
+		b.click("#export button")
+	}
+	b.goTo("/console/audit")
+	export("a b")
+	b.waitAndAudit("audit-refused", `document.getElementById("error-nonce")`)
+	export("abcdefgh")
+	b.waitFor(`!document.querySelector("#trouble, #error-nonce, [aria-invalid]")`)
+
+	const day = `document.querySelector("[name='consent.given_at']")`
+	b.goTo(newVerification)
+	b.click("[value=earlier]")
+	evaluate[*string](b, `void `+day+`.focus()`)
+	b.press("1", "1")
+	b.waitFor(day + ".validity.badInput")
+	b.click("[value=now]")
+	b.waitFor(day + ".validity.valid")
 }

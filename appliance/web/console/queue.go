@@ -261,7 +261,10 @@ func (v *requestContext) reasonText(code string) string {
 
 // retakeText says what is wrong with a picture. A rule's text also says what to do better.
 func (v *requestContext) retakeText(code string) string {
-	return cmp.Or(map[string]string{ // no rule has these reasons
+	const live = "the selfie is not clearly of a live person; take it in good light, without glare, facing the camera, and not from a screen or a print"
+	return cmp.Or(map[string]string{ // no rule has these reasons, or none in every rule set
+		ruleset.ReasonDoubtful:   live,
+		"liveness.not_assessed":  live,
 		review.Retake:            "the reviewer needs another picture",
 		ruleset.ReasonBackground: "the background may be mistaken for a screen; take the selfie before a plain wall, without a window or a frame",
 	}[code], v.reasonText(code))

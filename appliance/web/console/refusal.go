@@ -158,6 +158,10 @@ func (v *requestContext) explain(p *problem.Problem, cause error) {
 		t.Detail = ""
 	}
 	t.Title = cmp.Or(p.Heading, t.Title)
+	if strings.HasPrefix(t.Detail, t.Title) { // the detail would repeat the title
+		t.Title = strings.TrimSuffix(t.Detail, ".")
+		t.Detail = ""
+	}
 	if strings.Contains(t.Next, "/v1/") { // advice meant for API clients
 		t.Next = ""
 	}

@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/calendar"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/command"
@@ -105,7 +106,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	holds, err := v.Retention.Holds(v.ctx(), v.who, "", maxHoldsShown)
 	for _, h := range holds {
 		h.CreatedBy = v.actorLabel(h.CreatedBy)
-		p.Holds = append(p.Holds, ui.Hold{Hold: h})
+		p.Holds = append(p.Holds, ui.Hold{Hold: h, LastDay: v.lastDay(opt.Value(h.Until))})
 	}
 	if err != nil {
 		return nil, err

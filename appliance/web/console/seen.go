@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/ui/form"
 )
 
 // readVersions notes the versions of what the page is about. It must run before the page reads its data: a form may then be refused
@@ -31,7 +32,10 @@ func (v *requestContext) readVersions() error {
 			objects = append(objects, state.Object{Kind: state.ObjectHolds})
 		}
 		for _, o := range objects {
-			v.versions[o], _ = s.VersionOf(v.who.Tenant, o) // a damaged row is for the page to report
+			var err error
+			if v.versions[o], err = s.VersionOf(v.who.Tenant, o); err != nil { // a damaged row is for the page to report
+				v.versions[o] = "unread" // no object has it, so the forms are refused
+			}
 		}
 		return nil
 	})
@@ -69,7 +73,9 @@ func (v *requestContext) seen(action string) string {
 // takeSeen makes the request's commands rest on a form's field "seen".
 func (v *requestContext) takeSeen() error {
 	field := v.typed("seen")
-	if _, needsOne := access.ObjectOf(v.r.URL.Path); !needsOne || field == unseen {
+	page, _, _ := strings.Cut(v.typed(form.PageField), "?")
+	_, showsOne := access.ObjectOf(page)
+	if _, needsOne := access.ObjectOf(v.r.URL.Path); !needsOne || (field == unseen && !showsOne) {
 		return nil
 	}
 	parts := strings.SplitN(field, ".", 3)
@@ -83,6 +89,13 @@ func (v *requestContext) takeSeen() error {
 		Version: parts[1],
 	}
 	return nil
+}
+
+// isOutdated reports whether the page that is being rendered has changed since the user filled in a form that has had no effect.
+func (v *requestContext) isOutdated() bool {
+	hadNoEffect := v.trouble != nil || v.typed(form.ShowField) != ""
+	hasMoved := v.isShownAgain && strings.Contains(v.typed("seen"), ".") && v.typed("seen") != v.seen(v.form.Action)
+	return v.isRefused(problem.Changed) || (hadNoEffect && hasMoved)
 }
 
 // blameChange replaces the refusal of a form from an outdated page. The user must learn that the page is another one now, before

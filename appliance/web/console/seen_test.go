@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -50,7 +51,9 @@ func TestOldTabDecidesNothing(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions/"+session+"/submit?wait=30s", nil).Want(t, 200)
 	anna.takeCase(t, of)
 
-	shown := anna.submit(t, oldTab).want(t, 412).has(t, hasChanged, "the picture is of no use")
+	shown := anna.submit(t, oldTab).want(t, 412).has(t, hasChanged, "the picture is of no use", "You had chosen “<bdi>Reject", "<li>New: <bdi>Anna")
+	assert.Empty(t, shown.form(t, "/decide").values.Get("outcome"), "the outcome on the new page")
+	anna.submit(t, oldTab.with("seen", "none")).want(t, 412)
 	assert.Equal(t, state.InReview, stateOfCase(t, home, of))
 	oldTab.values.Del("seen")
 	anna.submit(t, oldTab).want(t, 412)
@@ -74,6 +77,25 @@ func TestFormOfOneUserOutlivesAChangeOfAnother(t *testing.T) {
 	home.Admin.Do(t, "PUT", "/v1/users/"+ben+"/branch", appliancetest.JSON(`{"branch":"Harbour"}`)).Want(t, 200)
 	ada.submit(t, page.form(t, ben+"/branch").with("branch", "Hill")).want(t, 412).has(t, hasChanged)
 	ada.submit(t, page.form(t, carla+"/branch").with("branch", "Hill")).want(t, 303)
+}
+
+func TestOldTabDoesNotBringBackARole(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.TestTenant(t, "specimens")
+	ben, _ := home.Invite(t, "Ben", access.Operator, access.Reviewer)
+	ada := newUser(t, n, home, "Ada", access.TenantAdmin)
+	page := ada.get(t, "/console/staff").want(t, 200)
+	rolesForm := func(a *response) *shownForm {
+		all := a.forms(t)
+		return all[slices.IndexFunc(all, func(f *shownForm) bool { return strings.Contains(f.action, ben) && f.controls["role"] != nil })]
+	}
+
+	ada.submit(t, rolesForm(page).with("role", string(access.Operator))).want(t, 303)
+	oldTab := rolesForm(page)
+	oldTab.values.Add("role", string(access.Auditor))
+	shown := ada.submit(t, oldTab).want(t, 412).has(t, "<li>Changed: ")
+	assert.ElementsMatch(t, []string{string(access.Operator), string(access.Auditor)}, rolesForm(shown).values["role"])
 }
 
 func TestRefusedPartKeepsTheWholeBack(t *testing.T) {
@@ -103,6 +125,8 @@ func TestDaysAreTheTenants(t *testing.T) {
 	assert.Equal(t, "2100-02-01T05:00:00Z", api.Do(t, "GET", "/v1/holds/"+subject, nil, "Purpose: legal").Text(t, "until"))
 
 	at := "/console/customers/" + subject
+	olga.get(t, at+"?purpose=compliance").want(t, 200).has(t, "Until 31 Jan 2100 inclusive")
+	olga.get(t, "/console/retention").want(t, 200).has(t, "31 Jan 2100 inclusive")
 	olga.post(t, at+"/relationship", url.Values{"state": {"ended"}, "since": {"2025-01-31"}, "confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)
 	assert.Equal(t, "2025-02-01T04:59:59Z", api.Do(t, "GET", "/v1/subjects/"+subject, nil, "Purpose: legal").Text(t, "relationship.since"))
 	olga.get(t, at+"?purpose=compliance").want(t, 200).has(t, "31 Jan 2025")

@@ -94,8 +94,8 @@ func (v *requestContext) counterForm(s *session.Session) (*ui.CounterForm, error
 		}
 	}
 
-	hasClaimed, err := v.Sessions.HasClaimed(v.who, s.Session)
-	f.MayAttend = f.MayAttend && !hasClaimed
+	var err error
+	f.HasAttended, err = v.Sessions.HasClaimed(v.who, s.Session)
 	if err == nil && s.Consent == nil {
 		f.Consent, err = v.consentForm()
 	}

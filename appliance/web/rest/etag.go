@@ -39,7 +39,8 @@ func (r *request) useVersions() error {
 	case !isVersioned:
 		return problem.New(problem.BadValue, "this route does not take If-Match").WithField("If-Match")
 	case match == nil:
-		return problem.New(problem.BadValue, "If-Match must be one ETag, with its quotes").WithField("If-Match")
+		return problem.New(problem.BadValue, "If-Match must be one ETag that this API has sent").WithField("If-Match").
+			WithAdvice("read the object, and copy its ETag unchanged")
 	}
 	seen.Version = match[1]
 	r.who.Seen = seen

@@ -113,11 +113,17 @@ func (s *Service) checkHandover(c access.Caller, row *command.Session, h Handove
 		}
 		events = append(events, ConsentEvent(c, row.Id, h.Consent))
 	}
-	if !h.Attended {
-		return events, nil
-	}
 
 	hasSelfie := slices.ContainsFunc(h.Files, func(f File) bool { return f.Slot == state.SlotSelfie })
+	if !h.Attended {
+		hasClaimed, err := s.HasClaimed(c, row)
+		isRetake := hasSelfie && state.EvidenceIn(row, state.SlotSelfie) != nil
+		if err == nil && hasClaimed && isRetake { // the earlier claim would cover it
+			err = problem.New(problem.BadValue, "confirm that you saw this selfie being taken, too").WithField("attended").
+				WithAdvice("if you did not, take another one while the customer is with you")
+		}
+		return events, err
+	}
 	if !hasSelfie && !state.HasSelfieFrom(row, c.Client) {
 		return nil, othersSelfieError()
 	}
