@@ -87,7 +87,7 @@ func TestAReviewersFirstDays(t *testing.T) {
 func TestAnAdministratorsLink(t *testing.T) {
 	w := found(t)
 	for _, role := range []access.Role{access.PlatformAdmin, access.TenantAdmin, access.Compliance} {
-		u := w.invite("", role)
+		u := w.invite("Ada", role)
 		first, err := w.AcceptInvitation(t.Context(), w.visitor(), u.Link)
 		must(t, err)
 		_, err = w.AcceptInvitation(t.Context(), w.visitor(), u.Link)
@@ -109,13 +109,13 @@ func TestAnAdministratorsLink(t *testing.T) {
 
 func TestLinksThatLeadNowhere(t *testing.T) {
 	w := found(t)
-	u := w.invite("", access.Reviewer)
-	other := found(t).invite("", access.Reviewer)
-	reset, err := w.Reset(t.Context(), w.admin(), w.invite("", access.Reviewer).Id, nil)
+	u := w.invite("Ada", access.Reviewer)
+	other := found(t).invite("Ada", access.Reviewer)
+	reset, err := w.Reset(t.Context(), w.admin(), w.invite("Ada", access.Reviewer).Id, nil)
 	must(t, err)
 	replaced, err := w.Reset(t.Context(), w.admin(), reset.Id, nil)
 	must(t, err)
-	late := w.invite("", access.Reviewer)
+	late := w.invite("Ada", access.Reviewer)
 	for name, link := range map[string]string{
 		"none": "", "text": "hello", "long": strings.Repeat("a", 1<<20), "another cluster's": other.Link, "another secret": u.Link[:len(u.Link)-4] + "AAAA",
 		"another tenant's": other.Link[:26] + u.Link[26:], "another user's": u.Link[:26] + late.Link[26:52] + u.Link[52:], "replaced": reset.Link,

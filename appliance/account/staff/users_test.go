@@ -65,7 +65,7 @@ func TestAdministratorsStayInTheirPlace(t *testing.T) {
 	boss := w.join("boss", access.PlatformAdmin)
 	tenant := w.admin()
 	tenant.Roles = []access.Role{access.TenantAdmin}
-	_, err := w.Invite(t.Context(), tenant, staff.Invitee{Roles: []access.Role{access.PlatformAdmin}}, nil)
+	_, err := w.Invite(t.Context(), tenant, staff.Invitee{Name: "Ada", Roles: []access.Role{access.PlatformAdmin}}, nil)
 	refused(t, err, problem.Forbidden)
 	_, err = w.Reset(t.Context(), tenant, boss.id, nil)
 	refused(t, err, problem.Forbidden)
@@ -136,7 +136,7 @@ func TestNamesOfPeople(t *testing.T) {
 		assert.Equal(t, c.n.Name, u.Name, "%+v: Name", c.n)
 	}
 	for _, roles := range [][]access.Role{nil, {"root"}, {""}} {
-		_, err := w.Invite(t.Context(), w.admin(), staff.Invitee{Roles: roles}, nil)
+		_, err := w.Invite(t.Context(), w.admin(), staff.Invitee{Name: "Ada", Roles: roles}, nil)
 		assert.ErrorIs(t, err, problem.New(problem.BadValue, ""), "%v", roles)
 	}
 }

@@ -75,6 +75,8 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		return sealed(field, asJSON, records.Place("results", field, r.object))
 	case "Template.sealed":
 		return sealed("vector", asVector, records.Place("templates", message.(*command.Template).Model, r.object))
+	case "Template.shown":
+		return sealed(field, asJSON, records.Place("templates", field, r.object))
 	case "Embedding.sealed":
 		return sealed("vector", asVector, records.Place("templates", message.(*command.Embedding).Model, r.object))
 	case "Finding.sealed":

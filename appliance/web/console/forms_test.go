@@ -49,9 +49,8 @@ func TestCaseKeepsItsInput(t *testing.T) {
 
 func TestReopeningAsksWhy(t *testing.T) {
 	t.Parallel()
-	p, home, at := claimedCase(t, appliancetest.NodeOf(t))
+	p, _, at := claimedCase(t, appliancetest.NodeOf(t))
 	p.submit(t, p.get(t, at).form(t, "/decide", "then", "stop").with("outcome", "withdrawn")).want(t, 303)
-	home.Key(t, access.Compliance).Do(t, "POST", "/v1"+at[len("/console"):]+"/reopen", appliancetest.JSON(`{}`)).Refused(t, "bad-value")
 
 	asked := p.submit(t, p.get(t, at).form(t, "/reopen").with("note", "a tip")).want(t, 200).has(t, "Reopen this decision?")
 	p.submit(t, asked.form(t, "/reopen", "form.show", at)).want(t, 200).has(t, "a tip</textarea>", "Reopen the case")

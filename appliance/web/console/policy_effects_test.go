@@ -105,5 +105,5 @@ func TestOwnReasonLabel(t *testing.T) {
 	newCase(t, home)
 	shows("a narrow margin")
 	activate(set)
-	shows("bank.too_narrow")
+	shows("a narrow margin") // its cases outlive the rule
 }

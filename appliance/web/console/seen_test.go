@@ -186,11 +186,11 @@ func TestDecisionsOnThreeNodesReachTheWebhook(t *testing.T) {
 
 func TestSetupKeyIsNoSecondPerson(t *testing.T) {
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
+	n := appliancetest.Start(t) // on a shared node, the cluster's own lack of an administrator may be named instead
+	home := n.Home
 	const open = "the setup key and one user"
 	conditions := func() string { return string(home.Admin.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).Body) }
-	link := home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["tenant_admin"]}`)).Want(t, 201).Text(t, "link")
+	link := home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Ada","roles":["platform_admin","tenant_admin"]}`)).Want(t, 201).Text(t, "link")
 	ada := newVisitor(t, n)
 	ada.post(t, link, nil).want(t, 303)
 	ada.setPassword(t, "a"+home.ID[20:])
