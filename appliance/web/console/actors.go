@@ -2,8 +2,10 @@ package console
 
 import (
 	"cmp"
+	"math"
 	"strings"
 
+	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -43,33 +45,13 @@ func (v *requestContext) findActors(name string) ([]ui.Actor, error) {
 
 // allActors returns the tenant's users and API clients, including disabled and revoked ones.
 func (v *requestContext) allActors() (all []ui.Actor, err error) {
-	const batch = 500
-	var users []string
-	err = v.State.View(func(s *state.View) error {
-		for after, more := "", true; more; {
-			rows, err := s.Users(v.who.Tenant, after, batch)
-			if err != nil {
-				return err
-			}
-			for _, u := range rows {
-				users, after = append(users, u.Id), u.Id
-			}
-			more = len(rows) == batch
-		}
-		for after, more := "", true; more; {
-			rows, err := s.Clients(v.who.Tenant, after, batch)
-			if err != nil {
-				return err
-			}
-			for _, c := range rows {
-				all, after = append(all, ui.Actor{ID: c.Id, Name: c.Name}), c.Id
-			}
-			more = len(rows) == batch
-		}
-		return nil
-	})
-	for _, user := range users {
-		all = append(all, ui.Actor{ID: user, Name: v.actorName(user)})
+	users, err1 := state.Read(v.State, func(s *state.View) ([]*command.User, error) { return s.Users(v.who.Tenant, "", math.MaxInt) })
+	clients, err2 := state.Read(v.State, func(s *state.View) ([]*command.Client, error) { return s.Clients(v.who.Tenant, "", math.MaxInt) })
+	for _, c := range clients {
+		all = append(all, ui.Actor{ID: c.Id, Name: c.Name})
 	}
-	return all, err
+	for _, u := range users {
+		all = append(all, ui.Actor{ID: u.Id, Name: v.actorName(u.Id)})
+	}
+	return all, cmp.Or(err1, err2)
 }

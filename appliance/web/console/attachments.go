@@ -42,9 +42,6 @@ func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*u
 
 // addAttachment streams the form's file, because a recording does not fit into memory. The fields that describe it precede it.
 func (v *requestContext) addAttachment() error {
-	if err := v.requirePurpose(v.typed("purpose")); err != nil {
-		return err
-	}
 	parts, err := v.r.MultipartReader()
 	if err != nil {
 		return problem.New(problem.BadMediaType, "the body must be multipart/form-data")

@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -149,7 +148,7 @@ func (v *requestContext) downloadProof() error {
 	if err != nil {
 		return err
 	}
-	return v.sendText(fmt.Sprintf("event-%d.tlog-proof", seq), proof)
+	return v.sendFile(fmt.Sprintf("event-%d.tlog-proof", seq), plainText, proof)
 }
 
 // downloadTrustPolicy responds with the keys that an auditor needs to verify an export.
@@ -158,7 +157,7 @@ func (v *requestContext) downloadTrustPolicy() error {
 	if err != nil {
 		return err
 	}
-	return v.sendText("trust-policy.txt", []byte(policy))
+	return v.sendFile("trust-policy.txt", plainText, []byte(policy))
 }
 
 func (v *requestContext) downloadCheckpoint() error {
@@ -170,13 +169,7 @@ func (v *requestContext) downloadCheckpoint() error {
 	if err != nil {
 		return err
 	}
-	return v.sendText("checkpoint.txt", note)
-}
-
-// sendText responds with a text file whose name needs no escaping.
-func (v *requestContext) sendText(name string, b []byte) error {
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
-	return v.send(http.StatusOK, "text/plain; charset=utf-8", b)
+	return v.sendFile("checkpoint.txt", plainText, note)
 }
 
 // exportAudit downloads a bundle, or the sample that an auditor has asked for.

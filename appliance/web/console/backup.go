@@ -128,10 +128,8 @@ func (v *requestContext) makeBackupSecret() error {
 	return v.render("New recovery secret", &ui.BackupSecret{Secret: secret.Text(), Enabled: v.Backup.Status().Worst().Target != ""})
 }
 
+// showBackupSetup needs a confirmation, so that none is asked for after the secrets are typed.
 func (v *requestContext) showBackupSetup() error {
-	if err := v.requireRecentAuth(); err != nil { // ask before the secrets are typed
-		return err
-	}
 	p := &ui.BackupSetup{Second: v.r.URL.Query().Has("second")}
 	current := v.backupInSlot(p.Second)
 	p.Replaces, p.Target, p.Keys = current.Target, current.Target, current.Keys
@@ -161,13 +159,10 @@ func (v *requestContext) enableBackup() error {
 	}
 	targets := archiver.Targets{Data: location("target"), Keys: location("keys")}
 	unasked, err := v.Backup.Enable(v.ctx(), v.who, targets, v.typed("secret"), v.typed("second") != "")
-	switch {
-	case err != nil:
-		return err
-	case len(unasked) > 0:
-		return v.redirect(backupsPath, "done", "backup-unchecked")
+	if len(unasked) > 0 {
+		return v.leadTo(backupsPath, "backup-unchecked", err)
 	}
-	return v.redirect(backupsPath, "done", "backup-enabled")
+	return v.leadTo(backupsPath, "backup-enabled", err)
 }
 
 // showRestorePoints lists the archives. That can take minutes, so it is a page of its own.

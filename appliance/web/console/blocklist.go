@@ -115,10 +115,8 @@ func (v *requestContext) addBlocked() (err error) {
 		}
 	}
 	return v.Alone(v.who, v.r, func() error {
-		if _, err := v.Faces.Block(v.ctx(), v.who, sample, u.text("reason"), v.idem); err != nil {
-			return err
-		}
-		return v.redirect(blocklistPath, "done", "entry-added")
+		_, err := v.Faces.Block(v.ctx(), v.who, sample, u.text("reason"), v.idem)
+		return v.leadTo(blocklistPath, "entry-added", err)
 	})
 }
 
@@ -175,16 +173,7 @@ func (v *requestContext) unblockingPage() (*ui.Unblocking, error) {
 	return p, nil
 }
 
-func (v *requestContext) showUnblocking() error {
-	if err := v.requireRecentAuth(); err != nil {
-		return err
-	}
-	return show(unblockingTitle, rc.unblockingPage)(v)
-}
-
 func (v *requestContext) removeBlocked() error {
-	if _, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), v.typed("reason")); err != nil {
-		return err
-	}
-	return v.redirect(blocklistPath, "done", "entry-removed")
+	_, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), v.typed("reason"))
+	return v.leadTo(blocklistPath, "entry-removed", err)
 }

@@ -14,20 +14,12 @@ import (
 	"gatehouse/ui"
 )
 
-func (v *requestContext) showCase() error {
+// casePage builds the page of a case. While it is undecided, only the reviewer who has claimed it sees the evidence.
+func (v *requestContext) casePage() (*ui.Case, error) {
 	c, err := v.Reviews.Get(v.ctx(), v.who, v.r.PathValue("case"))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	p, err := v.casePage(c)
-	if err != nil {
-		return err
-	}
-	return v.render("Case", p)
-}
-
-// casePage builds the page of a case. While it is undecided, only the reviewer who has claimed it sees the evidence.
-func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	s, err := v.Sessions.Get(v.ctx(), v.who, c.Session)
 	if err != nil {
 		return nil, err

@@ -56,8 +56,7 @@ func (v *requestContext) reopen(do func(context.Context, access.Caller, string, 
 }
 
 func (v *requestContext) withdrawVote() error {
-	of := v.r.PathValue("case")
-	c, err := v.Reviews.WithdrawVote(v.ctx(), v.who, of, v.idem)
+	c, err := v.Reviews.WithdrawVote(v.ctx(), v.who, v.r.PathValue("case"), v.idem)
 	if err != nil {
 		return err
 	}
@@ -112,8 +111,7 @@ func (v *requestContext) saveTypedNote(of string) error {
 
 // noteCase saves the note of the decision's form without deciding.
 func (v *requestContext) noteCase() error {
-	of := v.r.PathValue("case")
-	c, err := v.Reviews.AddNote(v.ctx(), v.who, of, v.r.PostForm.Get("note"), v.idem)
+	c, err := v.Reviews.AddNote(v.ctx(), v.who, v.r.PathValue("case"), v.r.PostForm.Get("note"), v.idem)
 	if err != nil {
 		return err
 	}

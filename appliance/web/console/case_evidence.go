@@ -105,16 +105,16 @@ func (v *requestContext) addReplaced(p *ui.Case, s *session.Session, c *review.C
 // addPastEvidence adds the evidence of a decided case. As on the page of a session, that takes a purpose and a
 // recent sign-in.
 func (v *requestContext) addPastEvidence(p *ui.Case, s *session.Session, c *review.Case) error {
-	purpose, err := v.parsePurpose()
-	if err != nil || purpose == "" {
+	purpose := v.r.URL.Query().Get("purpose")
+	if purpose == "" {
 		p.Purposes = purposeOptions("")
-		return err
+		return nil
 	}
-	if err := v.requireRecentAuth(); err != nil {
+	if err := cmp.Or(v.requirePurpose(purpose), v.requireRecentAuth()); err != nil {
 		return err
 	}
 	p.Report = kycReportForm("/console/sessions/"+s.Id, purpose)
-	_, err = v.addEvidence(p, s, c)
+	_, err := v.addEvidence(p, s, c)
 	return err
 }
 

@@ -137,10 +137,8 @@ func (v *requestContext) setClientBranch() error {
 }
 
 func (v *requestContext) revokeClient() error {
-	if _, err := v.Admin.Revoke(v.ctx(), v.who, v.r.PathValue("client")); err != nil {
-		return err
-	}
-	return v.redirect(clientsPath, "done", "client-revoked")
+	_, err := v.Admin.Revoke(v.ctx(), v.who, v.r.PathValue("client"))
+	return v.leadTo(clientsPath, "client-revoked", err)
 }
 
 // clientProfile returns the profile of a key, with the nodes that a client can fail over to.

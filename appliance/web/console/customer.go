@@ -262,11 +262,7 @@ func (v *requestContext) customerHolds(holds []*command.Hold) (all []ui.Customer
 
 // exportCustomer downloads the copy of their data that a person may ask for.
 func (v *requestContext) exportCustomer() error {
-	of := v.r.PathValue("subject")
-	if err := v.requirePurpose(v.r.PostForm.Get("purpose")); err != nil {
-		return err
-	}
-	return v.ExportSubject(v.w, v.r, v.who, of)
+	return v.ExportSubject(v.w, v.r, v.who, v.r.PathValue("subject"))
 }
 
 func (v *requestContext) setRelationship() error {

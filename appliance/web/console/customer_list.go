@@ -118,10 +118,10 @@ func (v *requestContext) showCustomers() error {
 	in := v.r.URL.Query()
 	p := v.customersPage(in)
 	q, err := customerQuery(in)
-	var page *customers.Page
-	if err == nil {
-		page, err = v.Subjects.List(v.ctx(), v.who, q)
+	if err != nil {
+		return err
 	}
+	page, err := v.Subjects.List(v.ctx(), v.who, q)
 	if err != nil {
 		return err
 	}

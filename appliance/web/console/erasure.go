@@ -82,9 +82,6 @@ func addConfirmedFindings(p *ui.Erasure, all []api.Finding) {
 }
 
 func (v *requestContext) showErasure() error {
-	if err := v.requireRecentAuth(); err != nil {
-		return err
-	}
 	p, err := v.erasurePage(v.r.URL.Query().Get("purpose"))
 	if err != nil {
 		return err
@@ -102,24 +99,15 @@ func (v *requestContext) eraseCustomer() error {
 	}
 	done := "erased"
 	if p != nil {
-		if err := v.eraseIfConfirmed(p); err != nil {
-			return err
+		if v.typed("confirm") != p.ID {
+			return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 		}
+		_, _, err = v.Subjects.Erase(v.ctx(), v.who, p.ID, v.typed("reason"))
 		if p.Blocked > 0 {
 			done = "erased-blocked"
 		}
 	}
-	return v.redirect("/console/customers/"+v.r.PathValue("subject"), "purpose", v.who.Purpose, "done", done)
-}
-
-func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
-	in := v.r.PostForm
-	switch {
-	case in.Get("confirm") != p.ID:
-		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
-	}
-	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))
-	return err
+	return v.backToCustomer(done, err)
 }
 
 // addCertificate adds the progress of the erasure to the page of an erased customer, if the user may see it.
@@ -150,5 +138,5 @@ func (v *requestContext) sendCertificate(c *customers.Certificate, err error) er
 	if err != nil {
 		return err
 	}
-	return v.sendFile("erasure-"+c.Subject+".txt", "text/plain; charset=utf-8", []byte(c.Note))
+	return v.sendFile("erasure-"+c.Subject+".txt", plainText, []byte(c.Note))
 }

@@ -184,6 +184,14 @@ func (v *requestContext) hasInput() bool {
 	return false
 }
 
+// leadTo returns err, or else leads to a page that says what was done.
+func (v *requestContext) leadTo(path, done string, err error) error {
+	if err != nil {
+		return err
+	}
+	return v.redirect(path, "done", done)
+}
+
 // back returns err, or else leads to the form's own page, which says what was done. Of that page's query, only the purpose stays.
 func (v *requestContext) back(done string, err error) error {
 	if err != nil {

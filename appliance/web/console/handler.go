@@ -43,6 +43,8 @@ func (v *requestContext) send(code int, kind string, b []byte) error {
 	return nil
 }
 
+const plainText = "text/plain; charset=utf-8"
+
 // sendFile responds with a download whose name may hold any character.
 func (v *requestContext) sendFile(name, kind string, b []byte) error {
 	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))

@@ -22,8 +22,12 @@ func (v *requestContext) addScreening(p *ui.Case, c *review.Case) (r *screening.
 	if p.Origin != "" && p.Decision != nil {
 		p.Decision.Nearest = "" // it is about the verification, which is not why the case is open
 	}
-	p.Screening, err = v.screeningHistory(c.Subject)
-	return r, err
+	history, err := v.Reviews.HistoryOf(v.who, c.Subject)
+	if err != nil {
+		return nil, err
+	}
+	p.Screening = v.historyView(history)
+	return r, nil
 }
 
 // addHits adds the hits of a claimed case in their groups, and what they mean for an approval. r may be nil.
@@ -69,15 +73,6 @@ func judgementText(h *screening.Hit) string {
 		return "True match, accepted"
 	}
 	return map[string]string{screening.Same: "True match", screening.Other: "False positive"}[h.Judged]
-}
-
-// screeningHistory returns the history of a customer whose page or case the user has just opened.
-func (v *requestContext) screeningHistory(subject string) (ui.ScreeningHistory, error) {
-	h, err := v.Reviews.HistoryOf(v.who, subject)
-	if err != nil {
-		return ui.ScreeningHistory{}, err
-	}
-	return v.historyView(h), nil
 }
 
 func (v *requestContext) historyView(h *review.ScreeningHistory) ui.ScreeningHistory {

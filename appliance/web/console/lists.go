@@ -175,14 +175,10 @@ func (v *requestContext) importList() error {
 		step.Kept = append(step.Kept, ui.Pair{Name: "encoding", Value: said["encoding"]})
 		return v.askForColumns(&ui.Columns{UploadStep: step}, list.OwnFields(), mapped, d.Carry, err)
 	}
-	if err != nil {
-		return err
+	if l.GetWaiting() == nil {
+		return v.leadTo("/console/lists/"+l.GetName(), "confirmed", err)
 	}
-	done := "imported"
-	if l.Waiting == nil {
-		done = "confirmed"
-	}
-	return v.redirect("/console/lists/"+l.Name, "done", done)
+	return v.leadTo("/console/lists/"+l.Name, "imported", err)
 }
 
 func (v *requestContext) activateList() error {
@@ -198,28 +194,22 @@ func (v *requestContext) switchListVersion(do func(context.Context, access.Calle
 	if err := http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout)); err != nil {
 		return err
 	}
-	l, err := do(v.ctx(), v.who, v.r.PathValue("list"), v.r.PostForm.Get("version"), v.idem)
+	name := v.r.PathValue("list")
+	_, err := do(v.ctx(), v.who, name, v.r.PostForm.Get("version"), v.idem)
 	if errors.Is(err, screening.ErrUndoProposed) {
-		return v.redirect("/console/lists/"+v.r.PathValue("list"), "done", "waits")
+		return v.redirect("/console/lists/"+name, "done", "waits")
 	}
-	if err != nil {
-		return err
-	}
-	return v.redirect("/console/lists/"+l.Name, "done", done)
+	return v.leadTo("/console/lists/"+name, done, err)
 }
 
 func (v *requestContext) discardList() error {
-	if _, err := v.Screening.Discard(v.ctx(), v.who, v.r.PathValue("list"), v.typed("version"), v.idem); err != nil {
-		return err
-	}
-	return v.redirect("/console/lists", "done", "discarded")
+	_, err := v.Screening.Discard(v.ctx(), v.who, v.r.PathValue("list"), v.typed("version"), v.idem)
+	return v.leadTo("/console/lists", "discarded", err)
 }
 
 func (v *requestContext) removeList() error {
-	if _, err := v.Screening.Remove(v.ctx(), v.who, v.r.PathValue("list")); err != nil {
-		return err
-	}
-	return v.redirect("/console/lists", "done", "removed")
+	_, err := v.Screening.Remove(v.ctx(), v.who, v.r.PathValue("list"))
+	return v.leadTo("/console/lists", "removed", err)
 }
 
 // screenName screens a name that the user has typed.
@@ -303,9 +293,6 @@ func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 }
 
 func (v *requestContext) endMonitoring() error {
-	of := v.r.PathValue("subject")
-	if _, err := v.Batch.End(v.ctx(), v.who, of); err != nil {
-		return err
-	}
-	return v.redirect("/console/customers/"+of, "purpose", "compliance", "done", "unmonitored")
+	_, err := v.Batch.End(v.ctx(), v.who, v.r.PathValue("subject"))
+	return v.backToCustomer("unmonitored", err)
 }

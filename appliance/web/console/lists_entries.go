@@ -101,12 +101,8 @@ func (v *requestContext) changeEntry() error {
 		change.Cells[field] = v.r.PostForm.Get(field)
 	}
 	l, err := v.Screening.ChangeEntry(v.ctx(), v.who, v.r.PathValue("list"), change, v.idem)
-	if err != nil {
-		return err
+	if l.GetWaiting() == nil {
+		return v.leadTo("/console/lists/"+l.GetName(), "list-same", err)
 	}
-	done := "list-edited"
-	if l.Waiting == nil {
-		done = "list-same"
-	}
-	return v.redirect("/console/lists/"+l.Name, "done", done)
+	return v.leadTo("/console/lists/"+l.Name, "list-edited", err)
 }

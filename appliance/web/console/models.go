@@ -171,9 +171,6 @@ func compareThresholds(name, rate string, before, after models.Threshold) ui.Com
 // uploadPack imports a file. A confirmation page cannot carry a file, so the page asks for the step-up before it
 // offers the form.
 func (v *requestContext) uploadPack() error {
-	if err := v.requireRecentAuth(); err != nil {
-		return err
-	}
 	return v.finishModelStep(v.ReceivePack(v.w, v.r, v.who, new(cmp.Or(v.typed("key"), rand.Text()))))
 }
 

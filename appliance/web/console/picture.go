@@ -42,12 +42,8 @@ const (
 
 // servePicture serves a picture of a session. The request must state a purpose.
 func (v *requestContext) servePicture() error {
-	purpose, err := v.parsePurpose()
-	if err != nil {
+	if err := v.requirePurpose(v.r.URL.Query().Get("purpose")); err != nil {
 		return err
-	}
-	if purpose == "" {
-		return problem.New(problem.BadValue, "a purpose is required to view a picture").WithField("purpose")
 	}
 	of := v.r.PathValue("session")
 	if confirm := v.requireRecentAuth(); confirm != nil {

@@ -393,10 +393,7 @@ func approvePolicy(kind string) handler {
 		if errors.Is(err, problem.New(problem.NotFound, "")) {
 			return v.redirect(approvalsPath, "kind", kind, "closed", strconv.FormatUint(change, 10))
 		}
-		if err != nil {
-			return err
-		}
-		return v.back(map[bool]string{true: "counts", false: "dropped"}[approve], nil)
+		return v.back(map[bool]string{true: "counts", false: "dropped"}[approve], err)
 	}
 }
 

@@ -50,12 +50,10 @@ func dryRunPolicy(kind string) handler {
 // versionBeside returns the active version of the other kind of document, on which a preview also depends.
 func (v *requestContext) versionBeside(kind string) (n uint64, err error) {
 	other := map[string]string{state.Rules: state.Settings, state.Settings: state.Rules}[kind]
-	err = v.State.View(func(s *state.View) error {
+	return state.Read(v.State, func(s *state.View) (uint64, error) {
 		status, err := s.PolicyStatus(v.who.Tenant, other)
-		n = status.GetNumber()
-		return err
+		return status.GetNumber(), err
 	})
-	return n, err
 }
 
 func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen uint64) (*ui.DryRun, error) {

@@ -56,14 +56,6 @@ func (v *requestContext) searchQueue() error {
 }
 
 func (v *requestContext) renderQueue(in url.Values, text string) error {
-	p, err := v.queuePage(in, text)
-	if err != nil {
-		return err
-	}
-	return v.render("Cases", p)
-}
-
-func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error) {
 	f := review.Filter{View: review.View(in.Get("view")), Queue: in.Get("desk"), Reason: in.Get("reason"), Owner: in.Get("assignee"),
 		Branch: in.Get("branch"), Order: in.Get("order"), Limit: casesPerPage}
 	var found directory.Result
@@ -76,12 +68,12 @@ func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error
 	for name, n := range map[string]*int{"priority": &f.Priority, "from": &f.Offset} {
 		var err error
 		if *n, err = strconv.Atoi(cmp.Or(in.Get(name), "0")); err != nil {
-			return nil, problem.New(problem.BadValue, "%s must be a number", name).WithField(name)
+			return problem.New(problem.BadValue, "%s must be a number", name).WithField(name)
 		}
 	}
 	w, err := v.Reviews.Worklist(v.ctx(), v.who, f)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	p := &ui.Queue{
 		View:     string(f.View),
@@ -94,13 +86,16 @@ func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error
 		Decided:  f.View == review.Decided,
 	}
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
-		return nil, err
+		return err
 	}
 	addQueueLinks(p, in, w)
 	if p.Cases, err = v.caseRows(w.Cases); err != nil {
-		return nil, err
+		return err
 	}
-	return p, v.addQueueAssignees(p)
+	if err := v.addQueueAssignees(p); err != nil {
+		return err
+	}
+	return v.render("Cases", p)
 }
 
 // addQueueLinks adds the tabs, which drop the filters, and the links to other pages, which keep them.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/ui"
 )
@@ -14,20 +13,13 @@ func kycReportForm(path, purpose string) *ui.KYCReportForm {
 	return &ui.KYCReportForm{Action: path + "/report", Purpose: purpose}
 }
 
-func (v *requestContext) downloadSessionReport() error {
-	return v.sendKYCReport(v.Reporting.OfSession, v.r.PathValue("session"))
-}
-
-func (v *requestContext) downloadCustomerReport() error {
-	return v.sendKYCReport(v.Reporting.OfSubject, v.r.PathValue("subject"))
-}
-
-func (v *requestContext) sendKYCReport(produce func(context.Context, access.Caller, string, reporting.Format) (*reporting.File, error), of string) error {
-	if err := v.requirePurpose(v.r.PostForm.Get("purpose")); err != nil {
-		return err
-	}
+// downloadKYCReport sends the report of the session or the customer in the path.
+func (v *requestContext) downloadKYCReport() error {
 	return v.SendReport(v.w, v.r, func(ctx context.Context) (*reporting.File, error) {
-		return produce(ctx, v.who, of, v.reportFormat())
+		if of := v.r.PathValue("session"); of != "" {
+			return v.Reporting.OfSession(ctx, v.who, of, v.reportFormat())
+		}
+		return v.Reporting.OfSubject(ctx, v.who, v.r.PathValue("subject"), v.reportFormat())
 	})
 }
 

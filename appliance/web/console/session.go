@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -70,13 +71,11 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 	if p.Erased || !session.IsStaff(v.who) {
 		return p, nil
 	}
-	if p.Purpose, err = v.parsePurpose(); err != nil {
-		return nil, err
-	}
+	p.Purpose = v.r.URL.Query().Get("purpose")
 	if p.Purposes = purposeOptions(p.Purpose); p.Purpose == "" {
 		return p, nil
 	}
-	if err := v.requireRecentAuth(); err != nil {
+	if err := cmp.Or(v.requirePurpose(p.Purpose), v.requireRecentAuth()); err != nil {
 		return nil, err
 	}
 	p.Pictures, p.Report = pictureViews(s.Session, p.Purpose, 1), kycReportForm("/console/sessions/"+s.Id, p.Purpose)

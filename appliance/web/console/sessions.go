@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 const (
 	sessionsPerPage = 50 // as in the API
 	waitingPath     = "/console/waiting"
+	exportPath      = "/console/sessions/export"
 )
 
 func timeFromNs(ns int64) time.Time {
@@ -163,17 +165,11 @@ func purposeOptions(chosen string) []ui.Option {
 	return selectOption(chosen, labelOptions("choose …", wording.Purposes())...)
 }
 
-// parsePurpose returns the purpose in the URL, or "" if there is none, and sets it for the audit log.
-func (v *requestContext) parsePurpose() (string, error) {
-	chosen := v.r.URL.Query().Get("purpose")
-	if chosen == "" {
-		return "", nil
-	}
-	return chosen, v.requirePurpose(chosen)
-}
-
 // requirePurpose sets the purpose of a request that cannot do without one.
 func (v *requestContext) requirePurpose(chosen string) error {
+	if chosen == "" {
+		return problem.New(problem.BadValue, "choose a purpose").WithField("purpose")
+	}
 	if !slices.ContainsFunc(purposeOptions(chosen)[1:], func(o ui.Option) bool { return o.Chosen }) {
 		return problem.New(problem.BadValue, "there is no purpose %.40q", chosen).WithField("purpose")
 	}
@@ -181,31 +177,20 @@ func (v *requestContext) requirePurpose(chosen string) error {
 	return nil
 }
 
-const (
-	exportPath  = "/console/sessions/export"
-	exportTitle = "Export"
-)
-
-func (v *requestContext) exportPage(in url.Values) *ui.Export {
-	return &ui.Export{
+func (v *requestContext) showExport() error {
+	in := v.r.URL.Query()
+	return v.render("Export", &ui.Export{
 		SessionFilter: filterView(in),
 		Purposes:      purposeOptions(in.Get("purpose")),
 		MayAudit:      v.mayOpen("exportLog"),
 		Separators:    selectOption(in.Get("separator"), ui.Option{Value: "comma", Text: "Comma"}, ui.Option{Value: "semicolon", Text: "Semicolon"}),
-	}
-}
-
-func (v *requestContext) showExport() error {
-	return v.render(exportTitle, v.exportPage(v.r.URL.Query()))
+	})
 }
 
 func (v *requestContext) exportSessions() error {
 	in := v.r.PostForm
 	q, err := v.parseFilter(in)
-	if err == nil && v.requirePurpose(in.Get("purpose")) != nil {
-		err = problem.New(problem.BadValue, "choose the purpose of the export").WithField("purpose")
-	}
-	if err == nil {
+	if err = cmp.Or(err, v.requirePurpose(in.Get("purpose"))); err == nil {
 		err = v.ExportSessions(v.w, v.r, v.who, q, csvSeparator(in))
 	}
 	return err

@@ -114,10 +114,7 @@ func (v *requestContext) showTariff() error {
 			values.Del("price_per_check")
 		}
 	}
-	return v.render("Tariff", v.tariffPage(values))
-}
 
-func (v *requestContext) tariffPage(values url.Values) *ui.Tariff {
 	p := &ui.Tariff{MayEdit: v.mayOpen("setTariff"), Fields: []ui.TariffField{
 		{Name: "currency", Label: "Currency", Mode: "text", Hint: "Its code of three letters, such as EUR."},
 		{Name: "compute_hour", Label: "Compute, per hour", Mode: "decimal",
@@ -131,7 +128,7 @@ func (v *requestContext) tariffPage(values url.Values) *ui.Tariff {
 	for i, f := range p.Fields {
 		p.Fields[i].Value = values.Get(f.Name)
 	}
-	return p
+	return v.render("Tariff", p)
 }
 
 func (v *requestContext) setTariff() error {

@@ -42,7 +42,7 @@ func (v *requestContext) takeConfirmation() error {
 	return err
 }
 
-// requireStepUp wraps a form's handler so that it requires recent authentication, not just a login cookie.
+// requireStepUp wraps a handler so that it requires recent authentication, not just a login cookie.
 func requireStepUp(serve handler) handler {
 	return func(v *requestContext) error {
 		if err := v.requireRecentAuth(); err != nil {

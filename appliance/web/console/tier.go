@@ -55,13 +55,10 @@ func (v *requestContext) enableTier() error {
 		Authority:  v.typed("authority"),
 		AllowTLS12: v.typed("tls12") != "",
 	}, days)
-	switch {
-	case err != nil:
-		return err
-	case len(unasked) > 0:
-		return v.redirect(tierPath, "done", "tier-unchecked")
+	if len(unasked) > 0 {
+		return v.leadTo(tierPath, "tier-unchecked", err)
 	}
-	return v.redirect(tierPath, "done", "tier-changed")
+	return v.leadTo(tierPath, "tier-changed", err)
 }
 
 func (v *requestContext) disableTier() error {

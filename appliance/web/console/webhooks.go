@@ -170,10 +170,8 @@ func (v *requestContext) changeWebhook() error {
 }
 
 func (v *requestContext) deleteWebhook() error {
-	if _, err := v.Webhooks.Remove(v.ctx(), v.who, v.r.PathValue("webhook")); err != nil {
-		return err
-	}
-	return v.redirect(webhooksPath, "done", "webhook-deleted")
+	_, err := v.Webhooks.Remove(v.ctx(), v.who, v.r.PathValue("webhook"))
+	return v.leadTo(webhooksPath, "webhook-deleted", err)
 }
 
 func (v *requestContext) addWebhookSecret() error {
