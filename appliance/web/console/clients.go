@@ -91,8 +91,7 @@ func (v *requestContext) showEnrolment(e *api.Enrolled, by string, err error) er
 	}
 	p := v.clientDetail(e.Client)
 	p.Secret, p.Manageable, p.CreatedBy = *e.Key, true, by
-	v.address = clientsPath + "/" + p.Id
-	return v.render(clientsTitle, p)
+	return v.renderCreated(clientsPath+"/"+p.Id, clientsTitle, p)
 }
 
 func (v *requestContext) createClient() error {

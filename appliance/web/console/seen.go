@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/ui"
 	"gatehouse/ui/form"
 )
 
@@ -39,6 +40,15 @@ func (v *requestContext) readVersions() error {
 		}
 		return nil
 	})
+}
+
+// renderCreated responds with the page of an object that the request has just made, and so has not read the version of.
+func (v *requestContext) renderCreated(address, title string, p ui.Page) error {
+	v.address = address
+	if err := v.readVersions(); err != nil {
+		return err
+	}
+	return v.render(title, p)
 }
 
 func (v *requestContext) pagePath() string {

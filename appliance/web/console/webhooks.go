@@ -157,8 +157,7 @@ func (v *requestContext) addWebhook() error {
 	if err != nil {
 		return err
 	}
-	v.address = webhooksPath + "/" + w.Id
-	return v.render(webhooksTitle, added)
+	return v.renderCreated(webhooksPath+"/"+w.Id, webhooksTitle, added)
 }
 
 func (v *requestContext) changeWebhook() error {
