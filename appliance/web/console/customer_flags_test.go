@@ -37,12 +37,8 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 		t.Error("a session in review has the time of a decision")
 	}
 	step("retake", `{"pictures":[{"slot":"selfie","reason":"selfie.blurred"}]}`)
-	if to := p.post(t, "/console/retention/hold", url.Values{
-		"held":      {subject},
-		"form.page": {"/console/customers/" + subject + "?purpose=compliance&task=hold"},
-		"reason":    {"Inquiry"},
-		"purpose":   {"compliance"},
-	}).want(t, 303).header.Get("Location"); !strings.Contains(to, "purpose=compliance") {
+	hold := p.get(t, "/console/customers/"+subject+"?purpose=compliance&task=hold").form(t, "/console/retention/hold").with("reason", "Inquiry")
+	if to := p.submit(t, hold).want(t, 303).header.Get("Location"); !strings.Contains(to, "purpose=compliance") {
 		t.Errorf("placing a hold leads to %s", to)
 	}
 	report := &response{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}

@@ -44,7 +44,7 @@ func TestMistakesAreCorrected(t *testing.T) {
 	officer.get(t, customer+"/erase").want(t, 200).has(t, "This erases all of these identities", own, "Emeka")
 	officer.get(t, customer+"/export").want(t, 200).has(t, "left out of the data copy", own, "Emeka")
 	officer.get(t, "/console/approvals").want(t, 200).has(t, "Detach a verification", correction)
-	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}}).want(t, 400)
+	officer.submit(t, officer.get(t, correction).form(t, "/detach", "step", "approve")).want(t, 200).has(t, "Detach this verification?")
 	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}, "confirm": {"yes"}}).want(t, 303)
 	teller.get(t, "/console/sessions/"+wrong).want(t, 200).has(t, "It was detached")
 	if page := officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "wrong reference detached").page; strings.Contains(page, "Emeka") {

@@ -23,7 +23,7 @@ func isCollecting(s *session.Session) bool {
 func (v *requestContext) showProgress() error {
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
 	if err == nil && s.State == state.Submitted {
-		s, err = v.Sessions.Wait(v.ctx(), v.who, s.Id, progressWait, session.UntilDecided)
+		s, err = v.awaitResult(s.Id)
 	}
 	if err != nil {
 		return err
@@ -48,6 +48,17 @@ func (v *requestContext) showProgress() error {
 		return err
 	}
 	return v.render(p.Status.Text, p)
+}
+
+// awaitResult returns a session once it is verified, or after a while. The page's forms rest on that state, not on the one before.
+func (v *requestContext) awaitResult(id string) (*session.Session, error) {
+	if _, err := v.Sessions.Wait(v.ctx(), v.who, id, progressWait, session.UntilDecided); err != nil {
+		return nil, err
+	}
+	if err := v.readVersions(); err != nil {
+		return nil, err
+	}
+	return v.Sessions.Get(v.ctx(), v.who, id)
 }
 
 func (v *requestContext) progressPage(s *session.Session) (*ui.Progress, error) {

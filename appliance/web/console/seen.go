@@ -70,6 +70,9 @@ func (v *requestContext) seen(action string) string {
 	if v.versions[o] == "" {
 		o, _ = access.ObjectOf(v.pagePath())
 	}
+	if v.versions[o] == "" && o.ID != "" { // the request has just created it
+		_ = v.readVersions() // without a version, the form is refused
+	}
 	version := v.versions[o]
 	if own := v.who.Seen; own != nil && own.Object == o && !strings.Contains(v.typed("seen"), own.Version) { // the form has just changed it
 		version = own.Version
@@ -85,7 +88,8 @@ func (v *requestContext) takeSeen() error {
 	field := v.typed("seen")
 	page, _, _ := strings.Cut(v.typed(form.PageField), "?")
 	_, showsOne := access.ObjectOf(page)
-	if _, needsOne := access.ObjectOf(v.r.URL.Path); !needsOne || (field == unseen && !showsOne) {
+	isForStaff := len(v.pages[v.operation].Roles) > 0 // an identity provider posts forms, too
+	if _, needsOne := access.ObjectOf(v.r.URL.Path); !needsOne || !isForStaff || (field == unseen && !showsOne) {
 		return nil
 	}
 	parts := strings.SplitN(field, ".", 3)

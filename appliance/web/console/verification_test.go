@@ -196,6 +196,7 @@ func TestUploadAndBlock(t *testing.T) {
 	b.click("#verification button.large")
 	b.waitAndAudit("retake", `document.getElementById("retake")`)
 	b.chooseFile("selfie", e.Selfie)
+	b.click("#retake [name=attended]")
 	b.click("#retake button.large")
 	b.waitAndAudit("result", `document.querySelector("#result h2")?.textContent === "Approved"`)
 
