@@ -70,9 +70,6 @@ func (v *requestContext) seen(action string) string {
 	if v.versions[o] == "" {
 		o, _ = access.ObjectOf(v.pagePath())
 	}
-	if v.versions[o] == "" && o.ID != "" { // the request has just created it
-		_ = v.readVersions() // without a version, the form is refused
-	}
 	version := v.versions[o]
 	if own := v.who.Seen; own != nil && own.Object == o && !strings.Contains(v.typed("seen"), own.Version) { // the form has just changed it
 		version = own.Version
