@@ -1720,7 +1720,7 @@ type CaptureProgress struct {
 	// Step `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state
 	Step CaptureStep `json:"step"`
 
-	// Wallet `presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`
+	// Wallet `presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `unknown_issuer`, `other_browser` or `abandoned`
 	Wallet *string `json:"wallet,omitempty"`
 }
 
@@ -6046,7 +6046,7 @@ type TrustForm struct {
 	// Uidai The certificates are UIDAI's, although their subject does not say so
 	Uidai *bool `json:"uidai,omitempty"`
 
-	// Wallet `issuer`: the files are the anchors of providers of PIDs. `access`: they are the bank's access certificate, its private key and its registration certificate
+	// Wallet `issuer`: the files are the anchors of providers of PIDs. `status`: they are anchors that sign only status lists. `access`: they are the bank's access certificate, its private key and its registration certificate
 	Wallet *string `json:"wallet,omitempty"`
 }
 
@@ -6064,7 +6064,7 @@ type TrustItem struct {
 	Id        string    `json:"id"`
 	IssuedAt  time.Time `json:"issued_at"`
 
-	// Kind `master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_access` or `status_list`
+	// Kind `master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_status`, `wallet_access` or `status_list`
 	Kind string `json:"kind"`
 
 	// Name The subject; of a list its signer's, of a CRL its issuer
@@ -6087,6 +6087,9 @@ type TrustStore struct {
 	// Cscas Of all items, by country
 	Cscas []TrustCertificate `json:"cscas"`
 	Items []TrustItem        `json:"items"`
+
+	// MissingStatusLists The addresses of the lists that open cases wait for. Fetch and push them
+	MissingStatusLists *[]string `json:"missing_status_lists,omitempty"`
 
 	// Notes Why an import has proposed nothing
 	Notes      []string `json:"notes"`

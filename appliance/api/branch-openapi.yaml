@@ -1134,7 +1134,7 @@ components:
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
         declined_at: {type: string, format: date-time, description: When the customer declined to consent. Absent once they have consented}
-        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
+        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `unknown_issuer`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object
       description: "`consent` is required unless there is `capture`; the customer then consents on the capture page"

@@ -4465,9 +4465,10 @@ paths:
       tags: [policy]
       summary: Store the status lists of wallets' issuers
       description: |
-        Send Token Status Lists in JWT form, of at most 2 MiB each. They count at once. An issuer in the
+        Send Token Status Lists in JWT form, of at most 2 MiB each. They count at once. An anchor in the
         trust store must have signed each, and none may be stale or older than the one that it replaces.
-        If one is refused, none is stored. A push can be repeated.
+        A tenant has at most 1,000. If some are refused, the others are still stored, and the error names
+        the refused ones. A push can be repeated.
       parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
@@ -8211,7 +8212,7 @@ components:
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
         declined_at: {type: string, format: date-time, description: When the customer declined to consent. Absent once they have consented}
-        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
+        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `unknown_issuer`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object
       description: "`consent` is required unless there is `capture`; the customer then consents on the capture page"
@@ -8606,7 +8607,7 @@ components:
         root: {type: array, items: {type: string, format: binary}, description: "Root certificates of the master lists. Without them and `root_sha256`, the roots pinned before apply"}
         root_sha256: {type: string, description: "SHA-256 fingerprints of the roots, with commas between them"}
         uidai: {type: boolean, description: "The certificates are UIDAI's, although their subject does not say so"}
-        wallet: {type: string, description: "`issuer`: the files are the anchors of providers of PIDs. `access`: they are the bank's access certificate, its private key and its registration certificate"}
+        wallet: {type: string, description: "`issuer`: the files are the anchors of providers of PIDs. `status`: they are anchors that sign only status lists. `access`: they are the bank's access certificate, its private key and its registration certificate"}
         remove: {type: string, description: "Ids of items, fingerprints of CSCAs to distrust, or `all`, with spaces between them"}
     StatusListForm:
       type: object
@@ -8634,13 +8635,14 @@ components:
         cscas: {type: array, items: {$ref: "#/components/schemas/TrustCertificate"}, description: "Of all items, by country"}
         waiting: {$ref: "#/components/schemas/TrustChange"}
         status_lists: {type: array, items: {$ref: "#/components/schemas/TrustItem"}, description: "Of wallets' issuers. `name` is a list's address. A stale one does not count"}
+        missing_status_lists: {type: array, items: {type: string}, description: The addresses of the lists that open cases wait for. Fetch and push them}
         notes: {type: array, items: {type: string}, description: Why an import has proposed nothing}
     TrustItem:
       type: object
       required: [id, kind, name, country, sha256, issued_at, expires_at, stale, count, defects]
       properties:
         id: {type: string}
-        kind: {type: string, description: "`master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_access` or `status_list`"}
+        kind: {type: string, description: "`master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_status`, `wallet_access` or `status_list`"}
         name: {type: string, description: "The subject; of a list its signer's, of a CRL its issuer"}
         country: {type: string}
         sha256: {type: string}

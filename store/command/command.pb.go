@@ -7409,8 +7409,10 @@ func (x *SetQuota) GetQuota() *Quota {
 type ProposeTrust struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       *TrustVersion          `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
-	Subject       *Subject               `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"` // new; its key encrypts the blob
-	Against       string                 `protobuf:"bytes,3,opt,name=against,proto3" json:"against,omitempty"` // the version that was changed: the pending one, else the active one
+	Subject       *Subject               `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`   // new; its key encrypts the blob
+	Against       string                 `protobuf:"bytes,3,opt,name=against,proto3" json:"against,omitempty"`   // the version that was changed: the pending one, else the active one
+	Files         []*StatusFile          `protobuf:"bytes,700,rep,name=files,proto3" json:"files,omitempty"`     // of PUSH_STATUS_LISTS: the new lists
+	Dropped       []string               `protobuf:"bytes,701,rep,name=dropped,proto3" json:"dropped,omitempty"` // likewise: the ids of the files that the version no longer names
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7466,6 +7468,73 @@ func (x *ProposeTrust) GetAgainst() string {
 	return ""
 }
 
+func (x *ProposeTrust) GetFiles() []*StatusFile {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *ProposeTrust) GetDropped() []string {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
+// StatusFile is one status list, which is stored like a version of the trust store.
+type StatusFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       *TrustVersion          `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	Subject       *Subject               `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StatusFile) Reset() {
+	*x = StatusFile{}
+	mi := &file_command_proto_msgTypes[105]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StatusFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StatusFile) ProtoMessage() {}
+
+func (x *StatusFile) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[105]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StatusFile.ProtoReflect.Descriptor instead.
+func (*StatusFile) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{105}
+}
+
+func (x *StatusFile) GetVersion() *TrustVersion {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *StatusFile) GetSubject() *Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
 type SettleTrust struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -7476,7 +7545,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7488,7 +7557,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7501,7 +7570,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -7536,7 +7605,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7617,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7630,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -7640,7 +7709,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7652,7 +7721,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7665,7 +7734,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -7708,7 +7777,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7720,7 +7789,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7733,7 +7802,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -7773,7 +7842,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7785,7 +7854,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7798,7 +7867,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -7817,7 +7886,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7829,7 +7898,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7842,7 +7911,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -7861,7 +7930,7 @@ type SetFaceIndex struct {
 
 func (x *SetFaceIndex) Reset() {
 	*x = SetFaceIndex{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7873,7 +7942,7 @@ func (x *SetFaceIndex) String() string {
 func (*SetFaceIndex) ProtoMessage() {}
 
 func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7886,7 +7955,7 @@ func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaceIndex.ProtoReflect.Descriptor instead.
 func (*SetFaceIndex) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SetFaceIndex) GetEnabled() bool {
@@ -7906,7 +7975,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7918,7 +7987,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7931,7 +8000,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -7958,7 +8027,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7970,7 +8039,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7983,7 +8052,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -8011,7 +8080,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8023,7 +8092,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8036,7 +8105,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -8079,7 +8148,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8091,7 +8160,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8104,7 +8173,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -8191,7 +8260,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8203,7 +8272,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8216,7 +8285,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -8267,7 +8336,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8279,7 +8348,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8292,7 +8361,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -8338,7 +8407,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8350,7 +8419,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8363,7 +8432,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *TenantExport) GetId() string {
@@ -8425,7 +8494,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8437,7 +8506,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8450,7 +8519,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -8524,7 +8593,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8536,7 +8605,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8549,7 +8618,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -8606,7 +8675,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8618,7 +8687,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8631,7 +8700,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ImportList) GetList() string {
@@ -8672,7 +8741,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8684,7 +8753,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8697,7 +8766,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ActivateList) GetList() string {
@@ -8726,7 +8795,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8738,7 +8807,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8751,7 +8820,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *UndoList) GetList() string {
@@ -8791,7 +8860,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8803,7 +8872,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8816,7 +8885,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RemoveList) GetList() string {
@@ -8850,7 +8919,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8862,7 +8931,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8875,7 +8944,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -8996,7 +9065,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9008,7 +9077,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9021,7 +9090,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -9070,7 +9139,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9082,7 +9151,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9095,7 +9164,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *EntryRef) GetList() string {
@@ -9124,7 +9193,7 @@ type EntryAlias struct {
 
 func (x *EntryAlias) Reset() {
 	*x = EntryAlias{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9136,7 +9205,7 @@ func (x *EntryAlias) String() string {
 func (*EntryAlias) ProtoMessage() {}
 
 func (x *EntryAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9149,7 +9218,7 @@ func (x *EntryAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryAlias.ProtoReflect.Descriptor instead.
 func (*EntryAlias) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *EntryAlias) GetList() string {
@@ -9182,7 +9251,7 @@ type WaiveLists struct {
 
 func (x *WaiveLists) Reset() {
 	*x = WaiveLists{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9194,7 +9263,7 @@ func (x *WaiveLists) String() string {
 func (*WaiveLists) ProtoMessage() {}
 
 func (x *WaiveLists) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9207,7 +9276,7 @@ func (x *WaiveLists) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaiveLists.ProtoReflect.Descriptor instead.
 func (*WaiveLists) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *WaiveLists) GetEnd() bool {
@@ -9227,7 +9296,7 @@ type ResumeSessions struct {
 
 func (x *ResumeSessions) Reset() {
 	*x = ResumeSessions{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9239,7 +9308,7 @@ func (x *ResumeSessions) String() string {
 func (*ResumeSessions) ProtoMessage() {}
 
 func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9252,7 +9321,7 @@ func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSessions.ProtoReflect.Descriptor instead.
 func (*ResumeSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ResumeSessions) GetSessions() []string {
@@ -9281,7 +9350,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9293,7 +9362,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9306,7 +9375,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -9362,7 +9431,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9374,7 +9443,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9387,7 +9456,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -9523,7 +9592,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9535,7 +9604,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9548,7 +9617,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -9649,7 +9718,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9661,7 +9730,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9674,7 +9743,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -9724,7 +9793,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9736,7 +9805,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9749,7 +9818,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *AlertCount) GetList() string {
@@ -9792,7 +9861,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9804,7 +9873,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9817,7 +9886,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -9867,7 +9936,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9879,7 +9948,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9892,7 +9961,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -9978,7 +10047,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9990,7 +10059,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10003,7 +10072,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -10049,7 +10118,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10061,7 +10130,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10074,7 +10143,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -10143,7 +10212,7 @@ type CustomerImport struct {
 
 func (x *CustomerImport) Reset() {
 	*x = CustomerImport{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10155,7 +10224,7 @@ func (x *CustomerImport) String() string {
 func (*CustomerImport) ProtoMessage() {}
 
 func (x *CustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10168,7 +10237,7 @@ func (x *CustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
 func (*CustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *CustomerImport) GetId() string {
@@ -10286,7 +10355,7 @@ type ChangeCustomerImport struct {
 
 func (x *ChangeCustomerImport) Reset() {
 	*x = ChangeCustomerImport{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10298,7 +10367,7 @@ func (x *ChangeCustomerImport) String() string {
 func (*ChangeCustomerImport) ProtoMessage() {}
 
 func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10311,7 +10380,7 @@ func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
 func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ChangeCustomerImport) GetStep() string {
@@ -10347,7 +10416,7 @@ type ImportCustomer struct {
 
 func (x *ImportCustomer) Reset() {
 	*x = ImportCustomer{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10359,7 +10428,7 @@ func (x *ImportCustomer) String() string {
 func (*ImportCustomer) ProtoMessage() {}
 
 func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10372,7 +10441,7 @@ func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
 func (*ImportCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
@@ -10469,7 +10538,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10481,7 +10550,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10494,7 +10563,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Imported) GetEntries() []*ImportEntry {
@@ -10569,7 +10638,7 @@ type ImportEntry struct {
 
 func (x *ImportEntry) Reset() {
 	*x = ImportEntry{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10581,7 +10650,7 @@ func (x *ImportEntry) String() string {
 func (*ImportEntry) ProtoMessage() {}
 
 func (x *ImportEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10594,7 +10663,7 @@ func (x *ImportEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
 func (*ImportEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ImportEntry) GetImport() string {
@@ -10662,7 +10731,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10674,7 +10743,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10687,7 +10756,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -10706,7 +10775,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10718,7 +10787,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10731,7 +10800,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -10752,7 +10821,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10764,7 +10833,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10777,7 +10846,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -10811,7 +10880,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10823,7 +10892,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10836,7 +10905,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -10862,7 +10931,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10874,7 +10943,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10887,7 +10956,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -10909,7 +10978,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10921,7 +10990,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10934,7 +11003,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -10978,7 +11047,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10990,7 +11059,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11003,7 +11072,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -11042,7 +11111,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11054,7 +11123,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11067,7 +11136,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -11080,7 +11149,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11092,7 +11161,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11105,7 +11174,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -11128,7 +11197,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11140,7 +11209,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11153,7 +11222,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -11201,7 +11270,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11213,7 +11282,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11226,7 +11295,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -11251,7 +11320,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11263,7 +11332,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11276,7 +11345,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 type Reseal struct {
@@ -11288,7 +11357,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11300,7 +11369,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11313,7 +11382,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -11336,7 +11405,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11348,7 +11417,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11361,7 +11430,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Resealed) GetTable() string {
@@ -11412,7 +11481,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11424,7 +11493,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11437,7 +11506,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -11539,6 +11608,7 @@ type Tenant struct {
 	Trust              *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                          // the active version of its trust store; set by the state
 	TrustWaiting       *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                        // set by the state
 	StatusLists        *TrustVersion          `protobuf:"bytes,440,opt,name=status_lists,json=statusLists,proto3" json:"status_lists,omitempty"`                           // of the issuers of wallets' credentials; set by the state
+	StatusFiles        []*TrustVersion        `protobuf:"bytes,700,rep,name=status_files,json=statusFiles,proto3" json:"status_files,omitempty"`                           // one for each list that status_lists names, with only id, blob and subject; set by the state
 	Deletions          []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                                  // set by the state
 	EmergencyNs        int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                          // when it last got an emergency credential; set by the state
 	IdFloors           []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                                    // one for each reset of the time; set by the state
@@ -11556,7 +11626,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11568,7 +11638,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11581,7 +11651,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Tenant) GetId() string {
@@ -11724,6 +11794,13 @@ func (x *Tenant) GetStatusLists() *TrustVersion {
 	return nil
 }
 
+func (x *Tenant) GetStatusFiles() []*TrustVersion {
+	if x != nil {
+		return x.StatusFiles
+	}
+	return nil
+}
+
 func (x *Tenant) GetDeletions() []*Deletion {
 	if x != nil {
 		return x.Deletions
@@ -11828,7 +11905,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11840,7 +11917,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11853,7 +11930,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Client) GetId() string {
@@ -11993,7 +12070,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12005,7 +12082,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12018,7 +12095,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Issuer) GetId() string {
@@ -12066,7 +12143,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12078,7 +12155,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12091,7 +12168,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Subject) GetId() string {
@@ -12263,7 +12340,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12275,7 +12352,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12288,7 +12365,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -12345,7 +12422,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12357,7 +12434,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12370,7 +12447,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -12441,7 +12518,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12453,7 +12530,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12466,7 +12543,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Shards) GetTenant() string {
@@ -12501,7 +12578,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12513,7 +12590,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12526,7 +12603,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Wiped) GetNode() string {
@@ -12554,7 +12631,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12566,7 +12643,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12579,7 +12656,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -12626,7 +12703,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12638,7 +12715,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12651,7 +12728,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Ticket) GetLink() string {
@@ -12757,7 +12834,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12769,7 +12846,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12782,7 +12859,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -12824,7 +12901,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12836,7 +12913,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12849,7 +12926,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -12887,7 +12964,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12899,7 +12976,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12912,7 +12989,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -12972,7 +13049,7 @@ type ChangeWallet struct {
 
 func (x *ChangeWallet) Reset() {
 	*x = ChangeWallet{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12984,7 +13061,7 @@ func (x *ChangeWallet) String() string {
 func (*ChangeWallet) ProtoMessage() {}
 
 func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12997,7 +13074,7 @@ func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
 func (*ChangeWallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ChangeWallet) GetSession() string {
@@ -13054,7 +13131,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13066,7 +13143,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13079,7 +13156,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Wallet) GetRequests() uint32 {
@@ -13119,7 +13196,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13131,7 +13208,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13144,7 +13221,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -13215,7 +13292,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13227,7 +13304,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13240,7 +13317,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Session) GetId() string {
@@ -13641,7 +13718,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13653,7 +13730,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13666,7 +13743,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Evidence) GetId() string {
@@ -13814,7 +13891,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13826,7 +13903,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13839,7 +13916,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Result) GetSession() string {
@@ -13887,7 +13964,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13899,7 +13976,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13912,7 +13989,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Template) GetSession() string {
@@ -13991,7 +14068,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14003,7 +14080,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14016,7 +14093,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -14057,7 +14134,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14069,7 +14146,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14082,7 +14159,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -14120,7 +14197,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14132,7 +14209,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14145,7 +14222,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -14224,7 +14301,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14236,7 +14313,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14249,7 +14326,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -14293,7 +14370,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14305,7 +14382,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14318,7 +14395,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -14367,7 +14444,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14379,7 +14456,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14392,7 +14469,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Embedding) GetModel() string {
@@ -14425,7 +14502,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14437,7 +14514,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14450,7 +14527,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ModelPack) GetName() string {
@@ -14513,7 +14590,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14525,7 +14602,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14538,7 +14615,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -14574,7 +14651,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14586,7 +14663,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14599,7 +14676,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -14680,7 +14757,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14692,7 +14769,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14705,7 +14782,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -14763,7 +14840,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14775,7 +14852,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14788,7 +14865,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -14839,7 +14916,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14851,7 +14928,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14864,7 +14941,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -14958,7 +15035,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14970,7 +15047,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14983,7 +15060,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -15031,7 +15108,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15043,7 +15120,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15056,7 +15133,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *TrialCount) GetName() string {
@@ -15088,7 +15165,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15100,7 +15177,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15113,7 +15190,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Trial) GetPair() string {
@@ -15173,7 +15250,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15185,7 +15262,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15198,7 +15275,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Enrolment) GetList() string {
@@ -15261,7 +15338,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15273,7 +15350,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15286,7 +15363,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Blocked) GetId() string {
@@ -15366,7 +15443,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15378,7 +15455,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15391,7 +15468,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -15454,7 +15531,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15466,7 +15543,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15479,7 +15556,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -15543,7 +15620,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15555,7 +15632,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15568,7 +15645,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -15607,7 +15684,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15619,7 +15696,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15632,7 +15709,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -15682,7 +15759,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15694,7 +15771,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15707,7 +15784,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -15738,7 +15815,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15750,7 +15827,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15763,7 +15840,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Invitation) GetId() string {
@@ -15823,7 +15900,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15835,7 +15912,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15848,7 +15925,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Member) GetId() string {
@@ -15955,7 +16032,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15967,7 +16044,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15980,7 +16057,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Location) GetNode() string {
@@ -16035,7 +16112,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16047,7 +16124,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16060,7 +16137,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Webhook) GetId() string {
@@ -16170,7 +16247,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16182,7 +16259,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16195,7 +16272,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -16215,7 +16292,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16227,7 +16304,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16240,7 +16317,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -16286,7 +16363,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16298,7 +16375,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16311,7 +16388,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Notice) GetId() string {
@@ -16462,7 +16539,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16474,7 +16551,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16487,7 +16564,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -16546,7 +16623,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16558,7 +16635,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16571,7 +16648,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -16632,7 +16709,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16644,7 +16721,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16657,7 +16734,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Case) GetTenant() string {
@@ -16828,7 +16905,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16840,7 +16917,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16853,7 +16930,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Step) GetAction() string {
@@ -16993,7 +17070,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17005,7 +17082,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17018,7 +17095,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -17063,7 +17140,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17075,7 +17152,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17088,7 +17165,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *User) GetId() string {
@@ -17239,7 +17316,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17251,7 +17328,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17264,7 +17341,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Login) GetAuthn() string {
@@ -17330,7 +17407,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17342,7 +17419,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17355,7 +17432,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Provider) GetTenant() string {
@@ -17451,7 +17528,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17463,7 +17540,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17476,7 +17553,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -17495,7 +17572,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17507,7 +17584,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17520,7 +17597,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -17549,7 +17626,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17561,7 +17638,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17574,7 +17651,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -17658,7 +17735,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17670,7 +17747,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17683,7 +17760,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Group) GetName() string {
@@ -17713,7 +17790,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17725,7 +17802,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17738,7 +17815,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -17784,7 +17861,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17796,7 +17873,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17809,7 +17886,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -17865,7 +17942,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17877,7 +17954,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17890,7 +17967,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -17921,7 +17998,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17933,7 +18010,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17946,7 +18023,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -17995,7 +18072,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18007,7 +18084,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18020,7 +18097,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -18048,7 +18125,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18060,7 +18137,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18073,7 +18150,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -18103,7 +18180,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18115,7 +18192,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18128,7 +18205,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -18173,7 +18250,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18185,7 +18262,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18198,7 +18275,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -18252,7 +18329,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18264,7 +18341,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18277,7 +18354,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Standby) GetId() string {
@@ -18338,7 +18415,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18350,7 +18427,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18363,7 +18440,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -18384,7 +18461,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18396,7 +18473,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18409,7 +18486,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -18444,7 +18521,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18456,7 +18533,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18469,7 +18546,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -18503,7 +18580,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18515,7 +18592,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18528,7 +18605,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -18558,7 +18635,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18570,7 +18647,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18583,7 +18660,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -18640,7 +18717,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18652,7 +18729,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18665,7 +18742,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -18800,7 +18877,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18812,7 +18889,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18825,7 +18902,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -18868,7 +18945,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18880,7 +18957,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18893,7 +18970,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -18934,7 +19011,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18946,7 +19023,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18959,7 +19036,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -19035,7 +19112,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19047,7 +19124,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19060,7 +19137,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Backup) GetTarget() string {
@@ -19131,7 +19208,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19143,7 +19220,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19156,7 +19233,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -19182,7 +19259,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19194,7 +19271,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19207,7 +19284,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -19230,7 +19307,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19242,7 +19319,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19255,7 +19332,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -19299,7 +19376,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19311,7 +19388,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19324,7 +19401,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -19358,7 +19435,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19370,7 +19447,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19383,7 +19460,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -19411,7 +19488,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19423,7 +19500,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19436,7 +19513,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -19518,7 +19595,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19530,7 +19607,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19543,7 +19620,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -19604,7 +19681,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19616,7 +19693,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19629,7 +19706,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -19648,7 +19725,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19660,7 +19737,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19673,7 +19750,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -19699,7 +19776,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19711,7 +19788,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19724,7 +19801,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Hold) GetTenant() string {
@@ -19788,7 +19865,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19800,7 +19877,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19813,7 +19890,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -19872,7 +19949,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19884,7 +19961,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19897,7 +19974,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Policy) GetTenant() string {
@@ -20039,7 +20116,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20051,7 +20128,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20064,7 +20141,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Connector) GetName() string {
@@ -20106,7 +20183,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20118,7 +20195,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20131,7 +20208,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -20160,7 +20237,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20172,7 +20249,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20185,7 +20262,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -20228,7 +20305,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20240,7 +20317,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20253,7 +20330,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -20338,7 +20415,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20350,7 +20427,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20363,7 +20440,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -20403,7 +20480,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20415,7 +20492,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20428,7 +20505,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -20506,7 +20583,7 @@ type OpenProposal struct {
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20518,7 +20595,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20531,7 +20608,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -20648,7 +20725,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20660,7 +20737,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20673,7 +20750,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -20696,7 +20773,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20708,7 +20785,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20721,7 +20798,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -20773,7 +20850,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20785,7 +20862,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20798,7 +20875,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *Quota) GetTenant() string {
@@ -20849,7 +20926,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20861,7 +20938,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20874,7 +20951,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -20925,7 +21002,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20937,7 +21014,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20950,7 +21027,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *List) GetTenant() string {
@@ -21041,7 +21118,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21053,7 +21130,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21066,7 +21143,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -21094,7 +21171,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21106,7 +21183,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21119,7 +21196,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -21160,7 +21237,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21172,7 +21249,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21185,7 +21262,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -21312,7 +21389,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21324,7 +21401,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21337,7 +21414,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *Raised) GetSession() string {
@@ -21420,7 +21497,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21432,7 +21509,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21445,7 +21522,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -21488,7 +21565,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21500,7 +21577,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21513,7 +21590,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *ListVersion) GetId() string {
@@ -21696,7 +21773,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21708,7 +21785,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21721,7 +21798,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *ListFile) GetName() string {
@@ -21772,7 +21849,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21784,7 +21861,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21797,7 +21874,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -21890,7 +21967,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21902,7 +21979,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21915,7 +21992,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -22009,7 +22086,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22021,7 +22098,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22034,7 +22111,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *Past) GetApproved() bool {
@@ -22093,7 +22170,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22105,7 +22182,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22118,7 +22195,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *Finding) GetSession() string {
@@ -22217,7 +22294,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22229,7 +22306,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22242,7 +22319,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -22282,7 +22359,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22294,7 +22371,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22307,7 +22384,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{276}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *Filing) GetSession() string {
@@ -22370,7 +22447,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22382,7 +22459,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22395,7 +22472,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{277}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -22439,7 +22516,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22451,7 +22528,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22464,7 +22541,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{278}
+	return file_command_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -22600,7 +22677,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22612,7 +22689,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22625,7 +22702,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{279}
+	return file_command_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -22674,7 +22751,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22686,7 +22763,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22699,7 +22776,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{280}
+	return file_command_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -22737,7 +22814,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22749,7 +22826,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22762,7 +22839,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{281}
+	return file_command_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -22816,7 +22893,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22828,7 +22905,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22841,7 +22918,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{282}
+	return file_command_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -22863,7 +22940,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22875,7 +22952,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22888,7 +22965,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{283}
+	return file_command_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -22931,7 +23008,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[285]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22943,7 +23020,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[285]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22956,7 +23033,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{284}
+	return file_command_proto_rawDescGZIP(), []int{285}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -23002,7 +23079,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[286]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23014,7 +23091,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[286]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23027,7 +23104,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{285}
+	return file_command_proto_rawDescGZIP(), []int{286}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -23135,7 +23212,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[287]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23147,7 +23224,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[287]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23160,7 +23237,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{286}
+	return file_command_proto_rawDescGZIP(), []int{287}
 }
 
 func (x *Impostor) GetSession() string {
@@ -23822,11 +23899,17 @@ const file_command_proto_rawDesc = "" +
 	"\x06change\x18\x02 \x01(\x04R\x06change\x12\x18\n" +
 	"\aapprove\x18\x03 \x01(\bR\aapprove\":\n" +
 	"\bSetQuota\x12.\n" +
-	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\"\x99\x01\n" +
+	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\"\xea\x01\n" +
 	"\fProposeTrust\x129\n" +
 	"\aversion\x18\x01 \x01(\v2\x1f.gatehouse.command.TrustVersionR\aversion\x124\n" +
 	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\x12\x18\n" +
-	"\aagainst\x18\x03 \x01(\tR\aagainst\"A\n" +
+	"\aagainst\x18\x03 \x01(\tR\aagainst\x124\n" +
+	"\x05files\x18\xbc\x05 \x03(\v2\x1d.gatehouse.command.StatusFileR\x05files\x12\x19\n" +
+	"\adropped\x18\xbd\x05 \x03(\tR\adropped\"}\n" +
+	"\n" +
+	"StatusFile\x129\n" +
+	"\aversion\x18\x01 \x01(\v2\x1f.gatehouse.command.TrustVersionR\aversion\x124\n" +
+	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\"A\n" +
 	"\vSettleTrust\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x18\n" +
 	"\aapprove\x18\x02 \x01(\bR\aapprove\"\xa1\x02\n" +
@@ -24171,7 +24254,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05named\x18\t \x03(\tR\x05named\x12\x1a\n" +
 	"\bproposal\x18\n" +
 	" \x01(\tR\bproposal\x12\x18\n" +
-	"\aversion\x18\v \x01(\tR\aversion\"\xb5\v\n" +
+	"\aversion\x18\v \x01(\tR\aversion\"\xfa\v\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -24195,7 +24278,8 @@ const file_command_proto_rawDesc = "" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
 	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12C\n" +
-	"\fstatus_lists\x18\xb8\x03 \x01(\v2\x1f.gatehouse.command.TrustVersionR\vstatusLists\x12:\n" +
+	"\fstatus_lists\x18\xb8\x03 \x01(\v2\x1f.gatehouse.command.TrustVersionR\vstatusLists\x12C\n" +
+	"\fstatus_files\x18\xbc\x05 \x03(\v2\x1f.gatehouse.command.TrustVersionR\vstatusFiles\x12:\n" +
 	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\x12\"\n" +
 	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\x128\n" +
 	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\x12\x1e\n" +
@@ -25533,7 +25617,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 292)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 293)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -25642,195 +25726,196 @@ var file_command_proto_goTypes = []any{
 	(*SettlePolicy)(nil),                  // 104: gatehouse.command.SettlePolicy
 	(*SetQuota)(nil),                      // 105: gatehouse.command.SetQuota
 	(*ProposeTrust)(nil),                  // 106: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 107: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 108: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 109: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 110: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 111: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 112: gatehouse.command.SetTariff
-	(*SetFaceIndex)(nil),                  // 113: gatehouse.command.SetFaceIndex
-	(*SuspendTenant)(nil),                 // 114: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 115: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 116: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 117: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 118: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 119: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 120: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 121: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 122: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 123: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 124: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 125: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 126: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 127: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 128: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 129: gatehouse.command.EntryRef
-	(*EntryAlias)(nil),                    // 130: gatehouse.command.EntryAlias
-	(*WaiveLists)(nil),                    // 131: gatehouse.command.WaiveLists
-	(*ResumeSessions)(nil),                // 132: gatehouse.command.ResumeSessions
-	(*JudgeHit)(nil),                      // 133: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 134: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 135: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 136: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 137: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 138: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 139: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 140: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 141: gatehouse.command.MonitoredCustomer
-	(*CustomerImport)(nil),                // 142: gatehouse.command.CustomerImport
-	(*ChangeCustomerImport)(nil),          // 143: gatehouse.command.ChangeCustomerImport
-	(*ImportCustomer)(nil),                // 144: gatehouse.command.ImportCustomer
-	(*Imported)(nil),                      // 145: gatehouse.command.Imported
-	(*ImportEntry)(nil),                   // 146: gatehouse.command.ImportEntry
-	(*EndMonitoring)(nil),                 // 147: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 148: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 149: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 150: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 151: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 152: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 153: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 154: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 155: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 156: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 157: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 158: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 159: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 160: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 161: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 162: gatehouse.command.Tenant
-	(*Client)(nil),                        // 163: gatehouse.command.Client
-	(*Issuer)(nil),                        // 164: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 165: gatehouse.command.Subject
-	(*Note)(nil),                          // 166: gatehouse.command.Note
-	(*Renewal)(nil),                       // 167: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 168: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 169: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 170: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 171: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 172: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 173: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 174: gatehouse.command.ChangeTicket
-	(*ChangeWallet)(nil),                  // 175: gatehouse.command.ChangeWallet
-	(*Wallet)(nil),                        // 176: gatehouse.command.Wallet
-	(*ExtendTicket)(nil),                  // 177: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 178: gatehouse.command.Session
-	(*Evidence)(nil),                      // 179: gatehouse.command.Evidence
-	(*Result)(nil),                        // 180: gatehouse.command.Result
-	(*Template)(nil),                      // 181: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 182: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 183: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 184: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 185: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 186: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 187: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 188: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 189: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 190: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 191: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 192: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 193: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 194: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 195: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 196: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 197: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 198: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 199: gatehouse.command.Replay
-	(*Head)(nil),                          // 200: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 201: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 202: gatehouse.command.Authority
-	(*Ring)(nil),                          // 203: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 204: gatehouse.command.Invitation
-	(*Member)(nil),                        // 205: gatehouse.command.Member
-	(*Location)(nil),                      // 206: gatehouse.command.Location
-	(*Webhook)(nil),                       // 207: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 208: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 209: gatehouse.command.Secret
-	(*Notice)(nil),                        // 210: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 211: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 212: gatehouse.command.Triage
-	(*Case)(nil),                          // 213: gatehouse.command.Case
-	(*Step)(nil),                          // 214: gatehouse.command.Step
-	(*Desk)(nil),                          // 215: gatehouse.command.Desk
-	(*User)(nil),                          // 216: gatehouse.command.User
-	(*Login)(nil),                         // 217: gatehouse.command.Login
-	(*Provider)(nil),                      // 218: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 219: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 220: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 221: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 222: gatehouse.command.Group
-	(*SetTier)(nil),                       // 223: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 224: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 225: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 226: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 227: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 228: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 229: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 230: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 231: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 232: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 233: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 234: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 235: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 236: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 237: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 238: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 239: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 240: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 241: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 242: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 243: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 244: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 245: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 246: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 247: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 248: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 249: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 250: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 251: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 252: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 253: gatehouse.command.Policy
-	(*Connector)(nil),                     // 254: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 255: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 256: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 257: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 258: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 259: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 260: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 261: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 262: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 263: gatehouse.command.Quota
-	(*Usage)(nil),                         // 264: gatehouse.command.Usage
-	(*List)(nil),                          // 265: gatehouse.command.List
-	(*ListContent)(nil),                   // 266: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 267: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 268: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 269: gatehouse.command.Raised
-	(*Identity)(nil),                      // 270: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 271: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 272: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 273: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 274: gatehouse.command.Marks
-	(*Past)(nil),                          // 275: gatehouse.command.Past
-	(*Finding)(nil),                       // 276: gatehouse.command.Finding
-	(*Basis)(nil),                         // 277: gatehouse.command.Basis
-	(*Filing)(nil),                        // 278: gatehouse.command.Filing
-	(*Person)(nil),                        // 279: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 280: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 281: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 282: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 283: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 284: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 285: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 286: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 287: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 288: gatehouse.command.Impostor
-	nil,                                   // 289: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 290: gatehouse.command.Event.FactsEntry
-	nil,                                   // 291: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 292: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 293: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 294: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 295: google.protobuf.FieldOptions
+	(*StatusFile)(nil),                    // 107: gatehouse.command.StatusFile
+	(*SettleTrust)(nil),                   // 108: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 109: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 110: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 111: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 112: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 113: gatehouse.command.SetTariff
+	(*SetFaceIndex)(nil),                  // 114: gatehouse.command.SetFaceIndex
+	(*SuspendTenant)(nil),                 // 115: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 116: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 117: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 118: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 119: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 120: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 121: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 122: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 123: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 124: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 125: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 126: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 127: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 128: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 129: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 130: gatehouse.command.EntryRef
+	(*EntryAlias)(nil),                    // 131: gatehouse.command.EntryAlias
+	(*WaiveLists)(nil),                    // 132: gatehouse.command.WaiveLists
+	(*ResumeSessions)(nil),                // 133: gatehouse.command.ResumeSessions
+	(*JudgeHit)(nil),                      // 134: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 135: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 136: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 137: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 138: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 139: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 140: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 141: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 142: gatehouse.command.MonitoredCustomer
+	(*CustomerImport)(nil),                // 143: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 144: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 145: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 146: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 147: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 148: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 149: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 150: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 151: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 152: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 153: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 154: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 155: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 156: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 157: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 158: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 159: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 160: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 161: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 162: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 163: gatehouse.command.Tenant
+	(*Client)(nil),                        // 164: gatehouse.command.Client
+	(*Issuer)(nil),                        // 165: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 166: gatehouse.command.Subject
+	(*Note)(nil),                          // 167: gatehouse.command.Note
+	(*Renewal)(nil),                       // 168: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 169: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 170: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 171: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 172: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 173: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 174: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 175: gatehouse.command.ChangeTicket
+	(*ChangeWallet)(nil),                  // 176: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 177: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 178: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 179: gatehouse.command.Session
+	(*Evidence)(nil),                      // 180: gatehouse.command.Evidence
+	(*Result)(nil),                        // 181: gatehouse.command.Result
+	(*Template)(nil),                      // 182: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 183: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 184: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 185: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 186: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 187: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 188: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 189: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 190: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 191: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 192: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 193: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 194: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 195: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 196: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 197: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 198: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 199: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 200: gatehouse.command.Replay
+	(*Head)(nil),                          // 201: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 202: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 203: gatehouse.command.Authority
+	(*Ring)(nil),                          // 204: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 205: gatehouse.command.Invitation
+	(*Member)(nil),                        // 206: gatehouse.command.Member
+	(*Location)(nil),                      // 207: gatehouse.command.Location
+	(*Webhook)(nil),                       // 208: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 209: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 210: gatehouse.command.Secret
+	(*Notice)(nil),                        // 211: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 212: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 213: gatehouse.command.Triage
+	(*Case)(nil),                          // 214: gatehouse.command.Case
+	(*Step)(nil),                          // 215: gatehouse.command.Step
+	(*Desk)(nil),                          // 216: gatehouse.command.Desk
+	(*User)(nil),                          // 217: gatehouse.command.User
+	(*Login)(nil),                         // 218: gatehouse.command.Login
+	(*Provider)(nil),                      // 219: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 220: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 221: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 222: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 223: gatehouse.command.Group
+	(*SetTier)(nil),                       // 224: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 225: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 226: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 227: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 228: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 229: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 230: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 231: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 232: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 233: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 234: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 235: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 236: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 237: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 238: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 239: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 240: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 241: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 242: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 243: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 244: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 245: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 246: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 247: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 248: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 249: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 250: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 251: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 252: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 253: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 254: gatehouse.command.Policy
+	(*Connector)(nil),                     // 255: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 256: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 257: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 258: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 259: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 260: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 261: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 262: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 263: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 264: gatehouse.command.Quota
+	(*Usage)(nil),                         // 265: gatehouse.command.Usage
+	(*List)(nil),                          // 266: gatehouse.command.List
+	(*ListContent)(nil),                   // 267: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 268: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 269: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 270: gatehouse.command.Raised
+	(*Identity)(nil),                      // 271: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 272: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 273: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 274: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 275: gatehouse.command.Marks
+	(*Past)(nil),                          // 276: gatehouse.command.Past
+	(*Finding)(nil),                       // 277: gatehouse.command.Finding
+	(*Basis)(nil),                         // 278: gatehouse.command.Basis
+	(*Filing)(nil),                        // 279: gatehouse.command.Filing
+	(*Person)(nil),                        // 280: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 281: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 282: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 283: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 284: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 285: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 286: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 287: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 288: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 289: gatehouse.command.Impostor
+	nil,                                   // 290: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 291: gatehouse.command.Event.FactsEntry
+	nil,                                   // 292: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 293: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 294: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 295: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 296: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
@@ -25838,298 +25923,302 @@ var file_command_proto_depIdxs = []int32{
 	5,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	6,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
 	3,   // 4: gatehouse.command.Command.precondition:type_name -> gatehouse.command.Precondition
-	289, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	290, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	188, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	202, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	162, // 9: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	163, // 10: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	162, // 11: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	163, // 12: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	188, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	290, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	291, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	189, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	203, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	163, // 9: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	164, // 10: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	163, // 11: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	164, // 12: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	189, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	12,  // 14: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	162, // 15: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	163, // 15: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	4,   // 16: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	188, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	189, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	17,  // 18: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	163, // 19: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	178, // 20: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	165, // 21: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	179, // 22: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	164, // 19: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	179, // 20: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	166, // 21: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	180, // 22: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	26,  // 23: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	179, // 24: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	170, // 25: gatehouse.command.HandIn.consent:type_name -> gatehouse.command.Consent
+	180, // 24: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	171, // 25: gatehouse.command.HandIn.consent:type_name -> gatehouse.command.Consent
 	24,  // 26: gatehouse.command.HandIn.evidence:type_name -> gatehouse.command.AddEvidence
-	141, // 27: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	127, // 28: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	277, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	181, // 30: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	179, // 31: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	179, // 32: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	262, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	165, // 34: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	291, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	180, // 36: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	181, // 37: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	212, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	142, // 27: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	128, // 28: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	278, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	182, // 30: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	180, // 31: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	180, // 32: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	263, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	166, // 34: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	292, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	181, // 36: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	182, // 37: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	213, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	43,  // 39: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	41,  // 40: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	127, // 41: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	129, // 42: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	277, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	274, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	276, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	281, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	292, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	181, // 48: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
+	128, // 41: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	130, // 42: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	278, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	275, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	277, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	282, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	293, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	182, // 48: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
 	43,  // 49: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	206, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	129, // 51: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	277, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	281, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	130, // 54: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
+	207, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	130, // 51: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	278, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	282, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	131, // 54: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
 	43,  // 55: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	212, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	127, // 57: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	293, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	213, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	128, // 57: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	294, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	62,  // 59: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	56,  // 60: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	56,  // 61: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	262, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	263, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	57,  // 63: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	60,  // 64: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
 	66,  // 65: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	198, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	165, // 67: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	181, // 68: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	201, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	202, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	202, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	199, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	166, // 67: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	182, // 68: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	202, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	203, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	203, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	78,  // 72: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
 	79,  // 73: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
 	83,  // 74: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	203, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	204, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	205, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	206, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	207, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	204, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	205, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	206, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	207, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	208, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	95,  // 80: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	216, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	217, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	217, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	218, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	100, // 83: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	218, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	253, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	263, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	108, // 87: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	165, // 88: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	4,   // 89: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	4,   // 90: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	109, // 91: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	122, // 92: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	117, // 93: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	4,   // 94: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	4,   // 95: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	119, // 96: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	119, // 97: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	119, // 98: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	4,   // 99: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	4,   // 100: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	271, // 101: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	165, // 102: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	267, // 103: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	4,   // 104: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	127, // 105: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	273, // 106: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	269, // 107: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	269, // 108: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	212, // 109: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	136, // 110: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	137, // 111: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	136, // 112: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	269, // 113: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	43,  // 114: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	212, // 115: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	141, // 116: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	43,  // 117: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	212, // 118: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	165, // 119: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	269, // 120: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	262, // 121: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	4,   // 122: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	262, // 123: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	4,   // 124: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	142, // 125: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	140, // 126: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	146, // 127: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	179, // 128: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	181, // 129: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	277, // 130: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	287, // 131: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	274, // 132: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	146, // 133: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	167, // 134: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	150, // 135: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	156, // 136: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	160, // 137: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	199, // 138: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	16,  // 139: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	109, // 140: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	255, // 141: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	122, // 142: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	117, // 143: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	120, // 144: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	121, // 145: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	221, // 146: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	164, // 147: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	108, // 148: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	108, // 149: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	108, // 150: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	37,  // 151: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	59,  // 152: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	22,  // 153: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	164, // 154: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	164, // 155: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	166, // 156: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	4,   // 157: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	168, // 158: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	169, // 159: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	170, // 160: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	179, // 161: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	170, // 162: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	179, // 163: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	171, // 164: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	26,  // 165: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	274, // 166: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	275, // 167: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	176, // 168: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	145, // 169: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	4,   // 170: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	187, // 171: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	183, // 172: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	187, // 173: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	186, // 174: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	186, // 175: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	188, // 176: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	188, // 177: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	4,   // 178: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	188, // 179: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	188, // 180: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	191, // 181: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	192, // 182: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	195, // 183: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	195, // 184: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	195, // 185: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	179, // 186: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 187: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	206, // 188: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	209, // 189: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	207, // 190: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	212, // 191: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	4,   // 192: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	214, // 193: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	179, // 194: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	214, // 195: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	4,   // 196: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	206, // 197: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	164, // 198: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	222, // 199: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	221, // 200: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	163, // 201: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	222, // 202: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	226, // 203: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	226, // 204: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	225, // 205: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	231, // 206: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	241, // 207: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	162, // 208: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	163, // 209: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	216, // 210: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	102, // 211: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	244, // 212: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	251, // 213: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	252, // 214: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	241, // 215: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	240, // 216: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	4,   // 217: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	4,   // 218: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	242, // 219: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	244, // 220: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	244, // 221: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	244, // 222: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	4,   // 223: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	4,   // 224: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	248, // 225: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	246, // 226: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	244, // 227: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	4,   // 228: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	4,   // 229: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	251, // 230: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	4,   // 231: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	4,   // 232: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	208, // 233: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	254, // 234: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	209, // 235: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	4,   // 236: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	4,   // 237: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	262, // 238: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	259, // 239: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	258, // 240: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	4,   // 241: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 242: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	262, // 243: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
-	244, // 244: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
-	246, // 245: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
-	191, // 246: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
-	240, // 247: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
-	117, // 248: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
-	57,  // 249: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
-	262, // 250: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
-	4,   // 251: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	271, // 252: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	271, // 253: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	271, // 254: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	268, // 255: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	267, // 256: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	262, // 257: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	266, // 258: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	268, // 259: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	212, // 260: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	272, // 261: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	4,   // 262: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	4,   // 263: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	267, // 264: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	4,   // 265: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	262, // 266: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	214, // 267: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	274, // 268: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	275, // 269: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	276, // 270: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	127, // 271: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	269, // 272: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	280, // 273: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	280, // 274: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	283, // 275: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	277, // 276: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	280, // 277: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	278, // 278: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	181, // 279: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	212, // 280: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	277, // 281: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	288, // 282: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	141, // 283: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	181, // 284: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	179, // 285: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	294, // 286: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	294, // 287: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	294, // 288: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	294, // 289: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	295, // 290: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 291: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	292, // [292:292] is the sub-list for method output_type
-	292, // [292:292] is the sub-list for method input_type
-	291, // [291:292] is the sub-list for extension type_name
-	286, // [286:291] is the sub-list for extension extendee
-	0,   // [0:286] is the sub-list for field type_name
+	219, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	254, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	264, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	109, // 87: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	166, // 88: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	107, // 89: gatehouse.command.ProposeTrust.files:type_name -> gatehouse.command.StatusFile
+	109, // 90: gatehouse.command.StatusFile.version:type_name -> gatehouse.command.TrustVersion
+	166, // 91: gatehouse.command.StatusFile.subject:type_name -> gatehouse.command.Subject
+	4,   // 92: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	4,   // 93: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	110, // 94: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	123, // 95: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	118, // 96: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	4,   // 97: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	4,   // 98: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	120, // 99: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	120, // 100: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	120, // 101: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	4,   // 102: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	4,   // 103: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	272, // 104: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	166, // 105: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	268, // 106: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	4,   // 107: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	128, // 108: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	274, // 109: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	270, // 110: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	270, // 111: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	213, // 112: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	137, // 113: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	138, // 114: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	137, // 115: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	270, // 116: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	43,  // 117: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	213, // 118: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	142, // 119: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	43,  // 120: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	213, // 121: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	166, // 122: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	270, // 123: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	263, // 124: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	4,   // 125: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	263, // 126: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	4,   // 127: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	143, // 128: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	141, // 129: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	147, // 130: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	180, // 131: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	182, // 132: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	278, // 133: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	288, // 134: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	275, // 135: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	147, // 136: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	168, // 137: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	151, // 138: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	157, // 139: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	161, // 140: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	200, // 141: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	16,  // 142: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	110, // 143: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	256, // 144: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	123, // 145: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	118, // 146: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	121, // 147: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	122, // 148: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	222, // 149: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	165, // 150: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	109, // 151: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	109, // 152: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	109, // 153: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	109, // 154: gatehouse.command.Tenant.status_files:type_name -> gatehouse.command.TrustVersion
+	37,  // 155: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	59,  // 156: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	22,  // 157: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	165, // 158: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	165, // 159: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	167, // 160: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	4,   // 161: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	169, // 162: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	170, // 163: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	171, // 164: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	180, // 165: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	171, // 166: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	180, // 167: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	172, // 168: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	26,  // 169: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	275, // 170: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	276, // 171: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	177, // 172: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	146, // 173: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	4,   // 174: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	188, // 175: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	184, // 176: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	188, // 177: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	187, // 178: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	187, // 179: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	189, // 180: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	189, // 181: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	4,   // 182: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	189, // 183: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	189, // 184: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	192, // 185: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	193, // 186: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	196, // 187: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	196, // 188: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	196, // 189: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	180, // 190: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 191: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	207, // 192: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	210, // 193: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	208, // 194: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	213, // 195: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	4,   // 196: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	215, // 197: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	180, // 198: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	215, // 199: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	4,   // 200: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	207, // 201: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	165, // 202: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	223, // 203: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	222, // 204: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	164, // 205: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	223, // 206: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	227, // 207: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	227, // 208: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	226, // 209: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	232, // 210: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	242, // 211: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	163, // 212: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	164, // 213: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	217, // 214: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	102, // 215: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	245, // 216: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	252, // 217: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	253, // 218: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	242, // 219: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	241, // 220: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	4,   // 221: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	4,   // 222: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	243, // 223: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	245, // 224: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	245, // 225: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	245, // 226: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	4,   // 227: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	4,   // 228: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	249, // 229: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	247, // 230: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	245, // 231: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	4,   // 232: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	4,   // 233: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	252, // 234: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	4,   // 235: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	4,   // 236: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	209, // 237: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	255, // 238: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	210, // 239: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	4,   // 240: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	4,   // 241: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	263, // 242: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	260, // 243: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	259, // 244: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	4,   // 245: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 246: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	263, // 247: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	245, // 248: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	247, // 249: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	192, // 250: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	241, // 251: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	118, // 252: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	57,  // 253: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	263, // 254: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
+	4,   // 255: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	272, // 256: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	272, // 257: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	272, // 258: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	269, // 259: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	268, // 260: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	263, // 261: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	267, // 262: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	269, // 263: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	213, // 264: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	273, // 265: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	4,   // 266: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	4,   // 267: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	268, // 268: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	4,   // 269: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	263, // 270: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	215, // 271: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	275, // 272: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	276, // 273: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	277, // 274: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	128, // 275: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	270, // 276: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	281, // 277: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	281, // 278: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	284, // 279: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	278, // 280: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	281, // 281: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	279, // 282: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	182, // 283: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	213, // 284: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	278, // 285: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	289, // 286: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	142, // 287: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	182, // 288: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	180, // 289: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	295, // 290: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	295, // 291: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	295, // 292: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	295, // 293: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	296, // 294: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 295: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	296, // [296:296] is the sub-list for method output_type
+	296, // [296:296] is the sub-list for method input_type
+	295, // [295:296] is the sub-list for extension type_name
+	290, // [290:295] is the sub-list for extension extendee
+	0,   // [0:290] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -26146,7 +26235,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   292,
+			NumMessages:   293,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

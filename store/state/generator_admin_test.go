@@ -65,7 +65,16 @@ func (g *generator) trustMove() {
 	u.Key = g.subjectKey(u.Id)
 	if g.knows(8) && g.oneIn(3) {
 		against := oneOf(g, t.GetStatusLists().GetId(), t.GetStatusLists().GetId(), "other")
-		g.step(g.command(command.Type_PUSH_STATUS_LISTS, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: against}))
+		push := &command.ProposeTrust{Version: v, Subject: u, Against: against}
+		if g.knows(9) {
+			owner := &command.Subject{Id: g.name("sub"), Tenant: "ten_a"}
+			owner.Key = g.subjectKey(owner.Id)
+			push.Files = []*command.StatusFile{{Version: &command.TrustVersion{Id: g.name("lst"), Blob: g.name("blob")}, Subject: owner}}
+			if files := t.GetStatusFiles(); len(files) > 1 {
+				push.Dropped = []string{files[1].Id}
+			}
+		}
+		g.step(g.command(command.Type_PUSH_STATUS_LISTS, "ten_a", push))
 		return
 	}
 	g.step(g.asStaff(g.command(command.Type_PROPOSE_TRUST, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: state.NewestTrust(t).GetId()})))

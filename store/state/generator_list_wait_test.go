@@ -27,6 +27,10 @@ func (g *generator) listWaitMove() {
 	p.Screened = g.screened()
 	p.Reasons = []string{state.ReasonAwaitsList}
 	p.Triage = &command.Triage{Desk: state.QueueLists}
+	if g.oneIn(3) {
+		p.Reasons = []string{state.ReasonStatusUnknown}
+		p.Triage = nil
+	}
 	g.addStanding(s, p)
 	g.usePacks(p.Template)
 	g.stepAbout(s, g.with(c, p, s.Id, s.Subject))

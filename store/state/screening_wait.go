@@ -61,6 +61,9 @@ func (a *applier) resumeSessions(p *command.ResumeSessions) error {
 		if err != nil {
 			return err
 		}
+		if err := a.takeFromReviewers(c); err != nil {
+			return err
+		}
 		if !AwaitsList(c) || c.State != CaseOpen {
 			continue
 		}
@@ -134,7 +137,7 @@ func (a *applier) passToReviewers(c *command.Case, t *command.Triage) error {
 	}
 	if s, err := a.loadLiveSession(c.Session); err != nil {
 		return err
-	} else if s != nil {
+	} else if s != nil && !lacksOnlyStatus(a, s) { // which was counted when it first came to them
 		tally.Count(&a.Context, s, tally.Of(tally.CountReview, "", 1))
 	}
 	if !isQueued { // the end of its verification queues it
@@ -147,9 +150,14 @@ func (a *applier) passToReviewers(c *command.Case, t *command.Triage) error {
 	return a.logCaseEvent(c.Tenant, caseOpenedEvent(c, a.DeriveEventID(0), "released"))
 }
 
+// mayAwaitList reports whether the reasons of a session allow its case to be left to the rules.
+func (a *applier) mayAwaitList(s *command.Session) bool {
+	return slices.Contains(s.Reasons, ReasonAwaitsList) || lacksOnlyStatus(a, s)
+}
+
 // stopAwaitingList passes a session's case to the reviewers if it awaits a list, because the rules must not approve it any more.
 func (a *applier) stopAwaitingList(s *command.Session) error {
-	if !slices.Contains(s.Reasons, ReasonAwaitsList) {
+	if !a.mayAwaitList(s) {
 		return nil
 	}
 	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
@@ -162,7 +170,7 @@ func (a *applier) stopAwaitingList(s *command.Session) error {
 // endWaitForList deletes the case of a session that the rules have decided anew, and reports whether there was such a case. It
 // refuses their decision if the case has gone to the reviewers meanwhile.
 func (a *applier) endWaitForList(s *command.Session, p *command.Complete) (hasWaited bool, err error) {
-	if !slices.Contains(s.Reasons, ReasonAwaitsList) {
+	if !a.mayAwaitList(s) {
 		return false, nil
 	}
 	key := table.Key(s.Tenant, s.Id)
@@ -171,6 +179,9 @@ func (a *applier) endWaitForList(s *command.Session, p *command.Complete) (hasWa
 	case err != nil:
 		return false, err
 	case AwaitsList(c):
+		if lacksOnlyStatus(a, s) && p.Outcome != InReview {
+			a.countDecision(s, c, p.Outcome)
+		}
 		a.Del(table.Cases, key)
 		return true, nil
 	case p.Outcome != InReview || p.Triage.GetDesk() == QueueLists:

@@ -99,12 +99,12 @@ func (a *applier) completeJob(p *command.Complete) error {
 			}
 		}
 	}
-	isFirstResult := s.Outcome == "" || hasWaited
+	isFirstResult := s.Outcome == "" || (hasWaited && !lacksOnlyStatus(a, s))
 	beginsWait := isFirstResult && a.beginsWaitForList(p)
 	switch {
 	case beginsWait: // in case the reviewers get it
 		s.InReviewNs = a.ProposedAtNs
-	case hasWaited:
+	case hasWaited && isFirstResult:
 		s.InReviewNs = 0
 	}
 	a.countResult(s, p, isFirstResult && !beginsWait)

@@ -25,7 +25,7 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	if err != nil {
 		return err
 	}
-	if err := a.checkTrustVersion(p); err != nil {
+	if err := a.checkTrustVersion(p.Version, p.Subject); err != nil {
 		return err
 	}
 	isOfOther := t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != a.Actor.GetId()
@@ -45,23 +45,7 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	return a.settleTrust(&command.SettleTrust{Version: p.Version.Id, Approve: true})
 }
 
-// pushStatusLists replaces the tenant's status lists. Its proposer has compared them with those that it names.
-func (a *applier) pushStatusLists(p *command.ProposeTrust) error {
-	t, err := a.LoadTenant()
-	if err != nil {
-		return err
-	}
-	if err := a.checkTrustVersion(p); err != nil {
-		return err
-	}
-	if t.StatusLists.GetId() != p.Against {
-		return rule.Refuse(SearchAgain)
-	}
-	return a.replaceTrustVersion(t, &t.StatusLists, p)
-}
-
-func (a *applier) checkTrustVersion(p *command.ProposeTrust) error {
-	v, u := p.Version, p.Subject
+func (a *applier) checkTrustVersion(v *command.TrustVersion, u *command.Subject) error {
 	switch {
 	case !rule.IsValidName(v.GetId()) || !rule.IsValidName(v.Blob) || len(v.StaleItem) > rule.MaxName || !rule.IsValidName(u.GetId()),
 		u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "":
@@ -79,10 +63,17 @@ func (a *applier) replaceTrustVersion(t *command.Tenant, place **command.TrustVe
 	v, u := p.Version, p.Subject
 	a.DeleteTrustVersion(*place)
 	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
-	*place, u.List = v, TrustOwner
+	*place = v
+	a.Answer.Id = v.Id
+	return errors.Join(a.ownTrustVersion(v, u), a.Store(table.Tenants, table.Key(a.Tenant), t))
+}
+
+// ownTrustVersion stores the rows of a version's blob and key.
+func (a *applier) ownTrustVersion(v *command.TrustVersion, u *command.Subject) error {
+	u.List = TrustOwner
 	a.Put(table.Blobs, table.Key(v.Blob), table.Key(a.Tenant, TrustOwner))
-	a.Answer.Id, a.Answer.Named = v.Id, append(a.Answer.Named, v.Blob)
-	return errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Tenants, table.Key(a.Tenant), t))
+	a.Answer.Named = append(a.Answer.Named, v.Blob)
+	return a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u)
 }
 
 // settleTrust activates the pending version, subject to the four-eyes check, or drops it.
@@ -146,9 +137,9 @@ func NewestTrust(t *command.Tenant) *command.TrustVersion {
 	return t.Trust
 }
 
-// TrustVersions returns those that a tenant has, with that of its status lists.
+// TrustVersions returns those that a tenant has, with those of its status lists.
 func TrustVersions(t *command.Tenant) []*command.TrustVersion {
-	all := []*command.TrustVersion{t.GetTrust(), t.GetTrustWaiting(), t.GetStatusLists()}
+	all := append([]*command.TrustVersion{t.GetTrust(), t.GetTrustWaiting(), t.GetStatusLists()}, t.GetStatusFiles()...)
 	return slices.DeleteFunc(all, func(v *command.TrustVersion) bool { return v == nil })
 }
 
