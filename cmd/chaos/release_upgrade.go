@@ -27,9 +27,9 @@ func (t *trial) finalise() {
 	t.refused(exitRefused, "accept specimens", "gatehouse cluster finalise")
 	t.write("choices.yaml", "trial: true\n") // the released program verifies specimens only in a trial
 	t.run("gatehouse cluster finalise --preview choices.yaml", "gatehouse cluster finalise choices.yaml")
-	for _, b := range t.banks() { // the name matcher is that of the previous release
-		r := query[api.FullRescreening](t, b.compliance("rescreening status"))
-		require(r.Stage == "not_needed", "the rescreening: %s", r.Summary)
+	for _, b := range t.banks() { // the name matcher is new, and finds nobody whom the previous one has missed
+		r := awaitJSON(t, b.compliance("rescreening status"), func(r api.FullRescreening) bool { return r.Stage != "previewing" })
+		require(r.Stage == "finished", "the rescreening: %s", r.Summary)
 		t.requireFaces(b)
 	}
 	t.comparedAfterUpgrade = t.compare()

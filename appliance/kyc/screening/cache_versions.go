@@ -101,6 +101,19 @@ func (l *listCache) prune(tenant string, lists []*command.List) {
 	}
 }
 
+// dropProvisional drops the versions that were read for the sake of earlier nodes, and their snapshots.
+func (l *listCache) dropProvisional() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, p := range l.versions {
+		if p.list != nil && p.list.Provisional {
+			delete(l.versions, key)
+			delete(l.snapshots, key.tenant)
+			delete(l.previews, key.tenant)
+		}
+	}
+}
+
 // pendingSnapshot returns the snapshot that the tenant would have if l's pending version were active.
 func (s *Service) pendingSnapshot(ctx context.Context, l *command.List) (*snapshot, error) {
 	lists, err := s.activeLists(l.Tenant)

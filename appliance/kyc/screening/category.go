@@ -112,7 +112,9 @@ func categoriseTopics(codes []string) Category {
 // Italian, Portuguese and Russian.
 var (
 	deniedWords    = regexp.MustCompile(`\b(?:no|not|non|kein|keine|nicht)(?: an?)? (?:peps?\b|san[ck]tion\w*|adverse media)`)
-	sanctionsWords = regexp.MustCompile(`san[ck]tion|sancion|sanzion|\bsanc(?:ao|oes)\b|санкц|embargo|terror|asset freez|\b(?:ofac|sdn|ofsi|seco|unsc)\b`)
+	sanctionsWords = regexp.MustCompile(`san[ck]tion|sancion|sanzion|\bsanc(?:ao|oes)\b|санкц|embargo|terror|asset freez|\bsdn\b`)
+	authorityWords = regexp.MustCompile(`\b(?:ofac|ofsi|seco|unsc)\b`)
+	penaltyWords   = regexp.MustCompile(`\bfine[ds]?\b|penalt|debar|enforcement action|bu(?:ss|ß)geld|\b(?:amende|multa)s?\b|штраф`)
 	adverseWords   = regexp.MustCompile(`advers|\bnegativ\w* ?(?:news|media|press|medien|nachricht)|\b(?:media|medias|presse|noticias|notizie|midia) negativ`)
 	pepWords       = regexp.MustCompile(`\b(?:peps?|p e p|ppe|rca)\b|\bpoliti\w* (?:expos|expon|expuest|espost)|\b(?:expuest|expost)\w* politi|пдл`)
 )
@@ -124,7 +126,7 @@ func categoriseText(text string) (c Category, exposed bool) {
 		words := strings.TrimSpace(deniedWords.ReplaceAllString(foldWords(value), ""))
 		pep := pepWords.MatchString(words)
 		switch exposed = exposed || pep; {
-		case sanctionsWords.MatchString(words):
+		case sanctionsWords.MatchString(words), authorityWords.MatchString(words) && !penaltyWords.MatchString(words):
 			found[Sanctions] = true
 		case adverseWords.MatchString(words):
 			found[AdverseMedia] = true

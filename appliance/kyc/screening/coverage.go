@@ -71,6 +71,14 @@ func containsAll(all, some []string) bool {
 	return !slices.ContainsFunc(some, func(word string) bool { return !slices.Contains(all, word) })
 }
 
+// judgedParts returns the parts that a judgement is about. They stay the same when a newer matcher finds a better way to read a name.
+func (h *Hit) judgedParts() []Part {
+	if h.usual != nil {
+		return h.usual
+	}
+	return h.Parts
+}
+
 // facts returns the facts of a hit. Earlier releases stored only the parts of its strongest party.
 func (h *Hit) facts() []Facts {
 	if h.Facts != nil || len(h.Parts) == 0 {
@@ -146,7 +154,7 @@ func (s *Service) isBeyond(tenant, subject string, h *Hit, j *command.Judgement)
 		return false, nil // nothing has come in since
 	}
 	onFile, err := s.factsOnFile(tenant, sessions, h, history, oldNs)
-	return !isCovered([]Facts{factsOf(h.Parts, nil)}, append(judged, onFile...)), err
+	return !isCovered([]Facts{factsOf(h.judgedParts(), nil)}, append(judged, onFile...)), err
 }
 
 // factsOnFile returns the facts of a person's hits on the entry of h that were stored by a time.

@@ -15,6 +15,9 @@ func (s *Service) ReadVersion(ctx context.Context, tenant string, v *command.Lis
 	return s.readVersion(ctx, tenant, v)
 }
 
+// Preload loads the active lists, as a node does every minute.
+func (s *Service) Preload(ctx context.Context) error { return s.preloadLists(ctx) }
+
 // Rescreen finishes the runs of all lists.
 func (s *Service) Rescreen(ctx context.Context) error { return s.Walks.Finish(ctx, s.RescreeningJobs) }
 

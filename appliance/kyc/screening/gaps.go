@@ -199,12 +199,9 @@ func (s *Service) Warnings(ctx context.Context, tenant string, v *command.ListVe
 	return all
 }
 
-// checkFileSet returns what the import ignored, and the gaps in a set of OFAC's CSV files. Those are found in the stored
-// files rather than recorded at the import, so that the versions of earlier releases have them too.
+// checkFileSet returns what the import ignored or could not find, and the gaps in a set of OFAC's CSV files. Those are found in the
+// stored files rather than recorded at the import, so that the versions of earlier releases have them too.
 func (s *Service) checkFileSet(ctx context.Context, tenant string, v *command.ListVersion) ([]string, error) {
-	if v.Format == string(list.Own) {
-		return nil, nil
-	}
 	if known, ok := s.fileGaps.Load(v.Id); ok {
 		return slices.Clone(known.([]string)), nil
 	}
@@ -218,15 +215,29 @@ func (s *Service) checkFileSet(ctx context.Context, tenant string, v *command.Li
 			return nil, err
 		}
 	}
-	_, ignored, err := readMapping(ctx, files)
+	m, err := readMapping(ctx, files)
 	if err != nil {
 		return nil, err
 	}
-	if len(ignored) > 0 {
-		gaps = append(gaps, "the import ignored "+strings.Join(ignored, ", "))
+	if m != nil && len(m.Ignored) > 0 {
+		gaps = append(gaps, "the import ignored "+strings.Join(m.Ignored, ", "))
+	}
+	if m != nil && len(m.Unfound) > 0 {
+		gaps = append(gaps, describeUnfound(m.Unfound))
 	}
 	s.fileGaps.Store(v.Id, slices.Clone(gaps))
 	return gaps, nil
+}
+
+// maxUnfound limits the entries that a warning names, because every response about the list repeats it.
+const maxUnfound = 200
+
+func describeUnfound(ids []string) string {
+	text := "these entries raise no alert under one of their own names, so check how it is written: " + strings.Join(ids[:min(len(ids), maxUnfound)], ", ")
+	if len(ids) > maxUnfound {
+		text += fmt.Sprintf(" and %d more", len(ids)-maxUnfound)
+	}
+	return text
 }
 
 func isOFAC(f list.Format) bool {

@@ -83,6 +83,11 @@ func TestMeaningOfTopics(t *testing.T) {
 		party("wanted", "Person", "wanted role.pep", adverse, adverse, inForce),
 		party("wanted under a programme", "Person", "wanted role.pep", adverse, sanctions, `"programId":["US-NARCO"]`),
 		party("wanted and listed by OFAC", "Person", "wanted", adverse, sanctions, `"authority":["Office of Foreign Assets Control"]`),
+		party("fined and sanctioned", "Person", "reg.action sanction", sanctions, sanctions, `"authority":["OFAC"]`),
+		party("excluded under a programme", "Company", "debarment US-HHS-OIG", sanctions, adverse, `"programId":["US-HHS-OIG"]`),
+		party("convicted and disqualified", "Person", "crime.fin corp.disqual GB-CDDA", sanctions, adverse, inForce),
+		party("debarred and frozen", "Person", "debarment GB-RUS", sanctions, sanctions, `"provisions":["Asset freeze"]`),
+		party("debarred and linked company", "Company", "debarment sanction.linked US-SAM", sanctions, sanctions, inForce),
 		party("listed again", "Person", "role.pep", pep, sanctions, `"startDate":["2010-01-01","2024-01-01"],"endDate":["2015-01-01"]`),
 		party("of interest", "Person", "poi", sanctions, adverse),
 		party("company of interest", "Company", "poi", sanctions, sanctions),
@@ -135,6 +140,10 @@ func TestMeaningOfSources(t *testing.T) {
 		row("MP on a sanctions list", "", "UK House of Commons;Utopian Sanctions", sanctions, sanctions),
 		row("MP with a sanction", "Utopia - 2022-01-01", "UK House of Commons", sanctions, sanctions),
 		row("PEP with a nameless sanction", `""""""`, "Wikidata Politically Exposed Persons", pep, sanctions),
+		row("fined", "Settled - 2019-04-09", "US OFAC Enforcement Actions", sanctions, adverse),
+		row("debarred MP", "", "UK House of Commons;World Bank Debarred Providers", sanctions, adverse),
+		row("fined and listed", "Settled", "US OFAC Enforcement Actions;US OFAC Specially Designated Nationals", sanctions, sanctions),
+		row("excluded and frozen", "Asset freeze", "Utopian Exclusions", sanctions, sanctions),
 		row("unknown source", "", "Utopian Measures", sanctions, sanctions),
 	})
 }

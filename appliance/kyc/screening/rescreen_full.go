@@ -78,10 +78,26 @@ func (f FullRescreening) Summary() string {
 	return "No rescreening of all customers is due."
 }
 
-// matcherVersion returns match.Version as the state records it.
-func matcherVersion() uint32 {
+const (
+	// sinceCorrections is the command version from which every node has match.Version, and tells penalties from sanctions.
+	sinceCorrections = 9
+	// earlierMatcher is that of the nodes which may run until then.
+	earlierMatcher = 2
+)
+
+// isCorrected reports whether the cluster has reached sinceCorrections.
+func (s *Service) isCorrected() (bool, error) {
+	return state.Read(s.State, func(v *state.View) (bool, error) { return v.Version() >= sinceCorrections, nil })
+}
+
+// matcherVersion returns the matcher that every node has, as the state records it. A comparison before an upgrade is finalised
+// must not count for the new one, because earlier nodes take a share of it, and go on approving customers.
+func (s *Service) matcherVersion() (uint32, error) {
+	if corrected, err := s.isCorrected(); !corrected {
+		return earlierMatcher, err
+	}
 	n, _ := strconv.ParseUint(match.Version, 10, 32) // the state refuses 0
-	return uint32(n)
+	return uint32(n), nil
 }
 
 // FullRescreening returns the full rescreening of the caller's tenant.
@@ -94,8 +110,12 @@ func (s *Service) FullRescreening(ctx context.Context, c access.Caller) (FullRes
 
 // loadFullRescreening returns the tenant's rescreening with the current matcher, if it has one.
 func (s *Service) loadFullRescreening(tenant string) (f FullRescreening, err error) {
+	matcher, err := s.matcherVersion()
+	if err != nil {
+		return f, err
+	}
 	err = s.State.View(func(v *state.View) error {
-		if f.FullRescreening, err = v.FullRescreening(tenant, matcherVersion()); f.FullRescreening == nil {
+		if f.FullRescreening, err = v.FullRescreening(tenant, matcher); f.FullRescreening == nil {
 			return err
 		}
 		open, err := v.OpenRescreeningCases(tenant, f.FullRescreening)
@@ -118,7 +138,12 @@ func (s *Service) ControlFullRescreening(ctx context.Context, c access.Caller, i
 	if !known || in == (RescreeningControl{}) {
 		return FullRescreening{}, problem.New(problem.BadValue, "action must be start or pause, unless only the pace changes").WithField("action")
 	}
-	p, e := &command.ControlRescreening{Matcher: matcherVersion(), Action: in.Action}, fullRescreeningEvent(c, reason)
+	matcher, err := s.matcherVersion()
+	if err != nil {
+		return FullRescreening{}, err
+	}
+	p := &command.ControlRescreening{Matcher: matcher, Action: in.Action}
+	e := fullRescreeningEvent(c, matcher, reason)
 	for _, pace := range []struct {
 		name  string
 		given *int
@@ -139,8 +164,8 @@ func (s *Service) ControlFullRescreening(ctx context.Context, c access.Caller, i
 	return s.FullRescreening(ctx, c)
 }
 
-func fullRescreeningEvent(c access.Caller, reason string) *command.Event {
-	e := proposal.Event(c, audit.ScreeningRepeat, "matcher", match.Version)
+func fullRescreeningEvent(c access.Caller, matcher uint32, reason string) *command.Event {
+	e := proposal.Event(c, audit.ScreeningRepeat, "matcher", fmt.Sprint(matcher))
 	e.Reason, e.Facts = reason, map[string]string{}
 	return e
 }

@@ -55,12 +55,16 @@ func (s *Service) fullRescreeningJobs() (jobs []walk.Job, err error) {
 
 // rescreenFully advances a tenant's full rescreening as far as its pace allows.
 func (s *Service) rescreenFully(ctx context.Context, w *walk.Worker, tenant string) error {
-	r := &fullRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}}
+	matcher, err := s.matcherVersion()
+	if err != nil {
+		return err
+	}
+	r := &fullRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}, matcher: matcher}
 	if plan, exists := s.plans.Load(tenant); exists {
 		r.plan = plan.(*rescreeningPlan)
 	}
 
-	err := r.advance(ctx)
+	err = r.advance(ctx)
 	if r.plan != nil {
 		s.plans.Store(tenant, r.plan)
 	}
@@ -79,10 +83,11 @@ func isOvertaken(err error) bool {
 
 // fullRun is one turn of a tenant's full rescreening.
 type fullRun struct {
-	s      *Service
-	worker *walk.Worker
-	caller access.Caller
-	plan   *rescreeningPlan
+	s       *Service
+	worker  *walk.Worker
+	caller  access.Caller
+	matcher uint32
+	plan    *rescreeningPlan
 }
 
 // advance takes steps until the rescreening must wait or has finished. One that finds nothing new finishes
@@ -105,7 +110,7 @@ func (r *fullRun) advance(ctx context.Context) error {
 		case len(p.queue)+len(p.skipped) == 0:
 			return r.finish(ctx, f)
 		case f.Stage() == Due && r.s.Now().UnixNano() >= f.StartsNs:
-			err = r.propose(ctx, &command.AdvanceRescreening{Start: true, Waiting: f.Waiting}, fullRescreeningEvent(r.caller, "started_automatically"))
+			err = r.propose(ctx, &command.AdvanceRescreening{Start: true, Waiting: f.Waiting}, fullRescreeningEvent(r.caller, r.matcher, "started_automatically"))
 		case f.Stage() == Running && len(p.queue) > 0 && f.OpenCases < int(f.MaxOpen):
 			if err = r.raise(ctx, p.queue[0].sessions); err == nil {
 				p.queue = p.queue[1:]
@@ -127,7 +132,7 @@ func (r *fullRun) preview(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if now := fmt.Sprint(settings); r.plan == nil || r.plan.settings != now {
+	if now := fmt.Sprint(r.matcher, settings); r.plan == nil || r.plan.settings != now {
 		if r.plan, err = r.s.planRescreening(ctx, r.worker, r.caller.Tenant); err != nil {
 			return err
 		}
@@ -136,7 +141,7 @@ func (r *fullRun) preview(ctx context.Context) error {
 	if r.plan.recorded {
 		return nil
 	}
-	v, e := r.plan.preview, fullRescreeningEvent(r.caller, "previewed")
+	v, e := r.plan.preview, fullRescreeningEvent(r.caller, r.matcher, "previewed")
 	e.Facts["compared"], e.Facts["cases"] = strconv.FormatUint(v.Compared, 10), strconv.FormatUint(v.Cases, 10)
 	err = r.propose(ctx, &command.AdvanceRescreening{Preview: v, Waiting: v.Cases}, e)
 	r.plan.recorded = err == nil
@@ -192,7 +197,7 @@ func (r *fullRun) recordHits(ctx context.Context, hits []customerHit, with *comm
 }
 
 func (r *fullRun) finish(ctx context.Context, f FullRescreening) error {
-	e := fullRescreeningEvent(r.caller, "finished")
+	e := fullRescreeningEvent(r.caller, r.matcher, "finished")
 	for name, n := range map[string]uint64{"compared": r.plan.preview.Compared, "unnamed": r.plan.preview.Unnamed, "hits": f.Alerts, "cases": f.Cases} {
 		e.Facts[name] = strconv.FormatUint(n, 10)
 	}
@@ -200,7 +205,7 @@ func (r *fullRun) finish(ctx context.Context, f FullRescreening) error {
 }
 
 func (r *fullRun) propose(ctx context.Context, p *command.AdvanceRescreening, events ...*command.Event) error {
-	p.Matcher = matcherVersion()
+	p.Matcher = r.matcher
 	_, err := r.s.Propose(ctx, r.caller, command.Type_ADVANCE_RESCREENING, p, nil, events...)
 	return err
 }

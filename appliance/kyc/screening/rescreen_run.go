@@ -273,13 +273,16 @@ func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, t
 	if p.Triage, err = r.s.MonitoringTriage(r.Tenant, HitReason); err != nil {
 		return err
 	}
+	if p.Matcher, err = r.s.matcherVersion(); err != nil {
+		return err
+	}
 	if to.milder != r.stored.milder || to.after != r.stored.after || (to.skipped == nil && r.canAdvance()) {
 		to.skipped = slices.Sorted(maps.Keys(r.skipped))
 	}
 
 	p.List, p.Version = r.List, r.Version
 	p.StartedNs = r.StartedNs
-	p.Reason, p.Matcher = HitReason, matcherVersion()
+	p.Reason = HitReason
 	p.Milder, p.After = to.milder, to.after
 	p.Skipped = to.skipped
 	p.Passed, p.Compared = to.passed, to.compared

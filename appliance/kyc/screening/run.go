@@ -57,7 +57,11 @@ func (s *Service) preloadLists(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var errs []error
+	corrected, err := s.isCorrected()
+	if corrected {
+		s.cache.dropProvisional()
+	}
+	errs := []error{err}
 	for _, t := range all {
 		if lists, err := s.loadLists(t.Id); err == nil { // activeLists reports the error
 			s.cache.prune(t.Id, lists)

@@ -77,6 +77,7 @@ type Hit struct {
 	Beyond bool `json:"beyond,omitempty"`
 
 	formerIDs []string
+	usual     []Part // as in match.Hit
 }
 
 // Part is one component of a score.
@@ -321,13 +322,17 @@ func newHit(h match.Hit, e *list.Entry, alert bool) Hit {
 		}
 		out.Parts = append(out.Parts, Part(p))
 	}
+	for _, p := range h.Usual {
+		p.Listed = clip(p.Listed, maxValue)
+		out.usual = append(out.usual, Part(p))
+	}
 	return out
 }
 
 // of returns the hit with the facts of a party who has these dates of birth.
 func (h Hit) of(births []list.Date) Hit {
 	if h.Alert {
-		h.Facts = []Facts{factsOf(h.Parts, births)}
+		h.Facts = []Facts{factsOf(h.judgedParts(), births)}
 	}
 	return h
 }

@@ -174,11 +174,16 @@ func (s *Service) readVersion(ctx context.Context, tenant string, v *command.Lis
 	if err := s.hashStored(ctx, tenant, v, files); err != nil {
 		return nil, err
 	}
-	switch m, _, err := readMapping(ctx, files); {
+	switch m, err := readMapping(ctx, files); {
 	case err != nil:
 		return nil, err
 	case m != nil:
-		return list.ReadMapped(ctx, s.cache.longest(tenant), m, uploadedFiles(files)...)
+		corrected, err := s.isCorrected()
+		if err != nil {
+			return nil, err
+		}
+		m.Provisional = !corrected
+		return list.ReadMapped(ctx, s.cache.longest(tenant), &m.Mapping, uploadedFiles(files)...)
 	case !v.Tidied:
 		return list.ReadVerbatim(ctx, s.cache.longest(tenant), files...)
 	}

@@ -34,8 +34,8 @@ func TestRates(t *testing.T) {
 		{"a minister, nearly", person("Anna Greta Eriksson"), 0, 0, lax, 1, 1},
 		{"who is no other list's", person("Anna Greta Eriksson"), 0, lax, 0, 0, 1},
 		{"who omits her middle name", person("Anna Eriksson"), 1, 0, lax, 1, 1},
-		{"a company, nearly", person("Utopya Trading Nord Ost"), 0, lax, 0, 1, 1},
-		{"which is no minister", person("Utopya Trading Nord Ost"), 0, 0, lax, 0, 1},
+		{"a company, nearly", person("Utopya Nord Ost Trading"), 0, lax, 0, 1, 1},
+		{"which is no minister", person("Utopya Nord Ost Trading"), 0, 0, lax, 0, 1},
 		{"her name, and no date", person("Anna Maria Eriksson"), 1, strict, strict, 1, 1},
 		{"two of her names, and another date", person("Anna Eriksson", list.Date{Year: 1950, Month: 1, Day: 3}), 0, strict, strict, 1, 1},
 	} {

@@ -12,14 +12,15 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
 	"gatehouse/store/textfile/charset"
 )
 
 const (
-	// mappingFile names the last file of a version that is list.List.Mapped: its storedMapping as JSON. No uploaded
-	// file's name has a slash.
+	// mappingFile names the last file of a version that is list.List.Mapped, or has unfound entries: its storedMapping as
+	// JSON. No uploaded file's name has a slash.
 	mappingFile = "gatehouse/mapping.json"
 	// maxMistakeBytes limits the mistakes in a problem as JSON, because clients read 64 KiB of a problem.
 	maxMistakeBytes = 40 << 10
@@ -30,6 +31,8 @@ type storedMapping struct {
 	list.Mapping
 	// Ignored is list.List.Ignored, so that a node can warn without parsing the list.
 	Ignored []string `json:"ignored,omitempty"`
+	// Unfound holds the IDs of the entries that raised no alert under one of their own names at the import.
+	Unfound []string `json:"unfound,omitempty"`
 }
 
 // FileNames returns the names of the files that were uploaded for a version.
@@ -65,6 +68,11 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 		return nil, err
 	}
 	s := u.s
+	corrected, err := s.isCorrected()
+	if err != nil {
+		return nil, err
+	}
+	u.mapping.Provisional = !corrected
 	u.mapping.Extras = true
 	u.mapping.Day = s.Now().UTC().Format(time.DateOnly)
 	earlier, files := s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, u.version, u.key)
@@ -76,11 +84,13 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 		return nil, FileProblem(err, problem.NotAList, "correct the file, and import it again")
 	case err != nil:
 		return nil, FileProblem(err, problem.NotAList, "")
-	case !l.Mapped:
-		return l, nil
 	}
 
-	b, err := json.Marshal(storedMapping{u.mapping, l.Ignored})
+	unfound, err := match.FindUnfound(ctx, l.Entries)
+	if err != nil || (!l.Mapped && len(unfound) == 0) {
+		return l, err
+	}
+	b, err := json.Marshal(storedMapping{u.mapping, l.Ignored, unfound})
 	if err != nil {
 		return nil, err
 	}
@@ -92,22 +102,22 @@ func uploadedFiles(files []list.File) []list.File {
 	return slices.DeleteFunc(slices.Clone(files), func(f list.File) bool { return f.Name == mappingFile })
 }
 
-// readMapping returns the mapping among the files of a stored version, or nil, and what the import ignored.
-func readMapping(ctx context.Context, files []list.File) (_ *list.Mapping, ignored []string, err error) {
+// readMapping returns the mapping among the files of a stored version, or nil.
+func readMapping(ctx context.Context, files []list.File) (*storedMapping, error) {
 	last := files[len(files)-1]
 	if last.Name != mappingFile {
-		return nil, nil, nil
+		return nil, nil
 	}
 	r, err := last.Open(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer r.Close()
 	var m storedMapping
 	if err := json.NewDecoder(r).Decode(&m); err != nil {
-		return nil, nil, fmt.Errorf("read the mapping of a list's columns: %w", err)
+		return nil, fmt.Errorf("read the mapping of a list's columns: %w", err)
 	}
-	return &m.Mapping, m.Ignored, nil
+	return &m, nil
 }
 
 // FileProblem converts a *table.Error to a problem of the given kind, which lists the bad rows. It returns other errors

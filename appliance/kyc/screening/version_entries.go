@@ -63,11 +63,14 @@ func (s *Service) table(ctx context.Context, l *command.List) (list.Table, error
 	if err != nil {
 		return nil, err
 	}
-	m, _, err := readMapping(ctx, files)
+	m, err := readMapping(ctx, files)
 	if err != nil {
 		return nil, err
 	}
-	return list.ReadTable(ctx, m, files[0])
+	if m == nil {
+		return list.ReadTable(ctx, nil, files[0])
+	}
+	return list.ReadTable(ctx, &m.Mapping, files[0])
 }
 
 // EntryCells returns the list.EntryFields of an entry in the latest version of l, or nil if that has no such entry.

@@ -79,21 +79,48 @@ func (s *searchable) candidates(ctx context.Context, c *customer) (all []*list.E
 	return all, nil
 }
 
-// onPublished measures recall and false alerts with the published lists in force, for Gatehouse and for
-// nomenklatura's logic-v2 on the same queries.
-func onPublished(ctx context.Context, r *figure.Report, o rig.Options) error {
-	r.Declare(figure.Goal("screening_published_false_alerts", "%", 2, "<=", 0.3), figure.Goal("screening_over_logic_v2", "points", 1, ">=", 0))
-	var lists []match.List
+// readPublished returns OFAC's two lists and the UN's. Without their files, it skips the part and returns nothing.
+func readPublished(ctx context.Context, r *figure.Report, o rig.Options) (lists []match.List, err error) {
 	for _, name := range []string{"ofac", "ofac-consolidated", "un"} {
 		l, err := read(ctx, filepath.Join(o.Data, "lists"), name)
 		if errors.Is(err, fs.ErrNotExist) {
 			r.Skip("no-data")
-			return nil
+			return nil, nil
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		lists = append(lists, l)
+	}
+	return lists, nil
+}
+
+// underOwnNames measures the alerts for the listed names themselves, also inside longer ones.
+func underOwnNames(ctx context.Context, r *figure.Report, o rig.Options) error {
+	r.Declare(figure.Goal("screening_own_names_missed", "names", 0, "<=", 0), figure.Info("screening_self_test_sdn", "s", 2),
+		figure.Goal("screening_self_test_unfound", "entries", 0, "<=", 0), figure.Goal("screening_companies_branch", "%", 1, ">=", 96),
+		figure.Info("screening_companies_one_more_word", "%", 1), figure.Info("screening_companies_false_alerts", "%", 2))
+	lists, err := readPublished(ctx, r, o)
+	if lists == nil {
+		return err
+	}
+	on, err := newSearchable(ctx, lists)
+	if err != nil {
+		return err
+	}
+	if err := findThemselves(ctx, r, on); err != nil {
+		return err
+	}
+	return onCompanies(ctx, r, o, on)
+}
+
+// onPublished measures recall and false alerts with the published lists in force, for Gatehouse and for
+// nomenklatura's logic-v2 on the same queries.
+func onPublished(ctx context.Context, r *figure.Report, o rig.Options) error {
+	r.Declare(figure.Goal("screening_published_false_alerts", "%", 2, "<=", 0.2), figure.Goal("screening_over_logic_v2", "points", 1, ">=", 0))
+	lists, err := readPublished(ctx, r, o)
+	if lists == nil {
+		return err
 	}
 	listed, strangers, err := askPublished(ctx, lists, o)
 	if err != nil {

@@ -28,7 +28,7 @@ func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
 		return figure.Part{Name: name, Run: func(ctx context.Context) error { return run(ctx, r, o) }}
 	}
 	parts, err := figure.Choose([]figure.Part{part("import", checkImport), part("recall", recall), part("published", onPublished),
-		part("rates", rates), part("speed", speed), part("again", rescreen), part("million", million)}, o.Only)
+		part("names", underOwnNames), part("rates", rates), part("speed", speed), part("again", rescreen), part("million", million)}, o.Only)
 	if err != nil {
 		return err
 	}

@@ -67,8 +67,10 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		}
 		// A sanction without a programme or a date is an empty value in quotes.
 		m, isSanctioned := asListed, t.Get("sanctions") != "" || len(r.programs) > 0
-		if !isSanctioned && ((pep && !adverse) || (says[holdsOffice] && !says[forbids])) {
+		if !isSanctioned && ((pep && !adverse) || (says[holdsOffice] && !says[forbids] && !says[penalised])) {
 			m = exposed
+		} else if says[penalised] && !says[forbids] && !slices.ContainsFunc(sanctions, freezeWords.MatchString) {
+			m = penalty
 		}
 		if g.readsMeanings() {
 			meanings = append(meanings, m)

@@ -17,13 +17,16 @@ type ftmTerm struct {
 	Properties struct {
 		StartDate, EndDate, Status []string
 
-		Holder, Post, PeriodStart, PeriodEnd                        []string // of an Occupancy
-		Entity, Authority, Country, Program, ProgramID, ListingDate []string // of a Sanction
+		Holder, Post, PeriodStart, PeriodEnd                                    []string // of an Occupancy
+		Entity, Authority, Country, Program, ProgramID, Provisions, ListingDate []string // of a Sanction
 	}
 }
 
-// sanctionsAuthority matches the authorities whose every listing is a sanction, whatever the party's topics say.
+// sanctionsAuthority matches the authorities whose listing is a sanction, unless the party's topics say that it is a penalty.
 var sanctionsAuthority = regexp.MustCompile(`(?i)foreign assets control|financial sanctions|security council|\b(?:ofac|ofsi|seco)\b`)
+
+// freezeWords matches the provisions of a measure that forbids business, whatever the party's topics say.
+var freezeWords = regexp.MustCompile(`(?i)freez|frozen|\bblock(?:ed|ing)?\b`)
 
 // unnamedProgramme stands for the programme of such a listing if it has no ID.
 const unnamedProgramme = "SANCTIONED"
@@ -40,6 +43,7 @@ type measure struct {
 	term
 	country    string // of the authority, in ISO 3166-1 alpha-2; empty: not known
 	programmes []string
+	freezes    bool
 }
 
 func (s measure) mayBeUnder(programme string) bool {
@@ -96,8 +100,9 @@ func (p *ftmParser) addTerm(e *ftmEntity, line []byte) error {
 	if len(v.ProgramID) == 0 && !t.ended && slices.ContainsFunc(v.Authority, sanctionsAuthority.MatchString) {
 		v.ProgramID = []string{unnamedProgramme}
 	}
+	freezes := slices.ContainsFunc(v.Provisions, freezeWords.MatchString)
 	for _, id := range v.Entity {
-		p.terms.sanctions[CleanID(id)] = append(p.terms.sanctions[CleanID(id)], measure{t, country, v.ProgramID})
+		p.terms.sanctions[CleanID(id)] = append(p.terms.sanctions[CleanID(id)], measure{t, country, v.ProgramID, freezes})
 	}
 	return nil
 }

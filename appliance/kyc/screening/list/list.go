@@ -45,6 +45,8 @@ type List struct {
 	UnreadAt  []string // positions of the first few of them
 	// Ignored describes the data of a published list that may identify a party, and is in no entry.
 	Ignored []string
+	// Provisional reports that some entry would have a milder category without Mapping.Provisional.
+	Provisional bool
 	// Tidied reports that ReadVerbatim would not return these entries.
 	Tidied bool
 	// Mapped reports that only ReadMapped returns these entries.

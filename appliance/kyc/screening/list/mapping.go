@@ -16,6 +16,9 @@ type Mapping struct {
 	// Day is the day of the import, as 2027-12-31. With it, OpenSanctions' entries mean what the publisher states on that
 	// day; without it, what release 0.6.0 took them for.
 	Day string `json:"day,omitempty"`
+	// Provisional reads fines and debarments as release 0.7.0 does, because its nodes must see the same entries. It is not stored: a
+	// version is read anew once they are gone.
+	Provisional bool `json:"-"`
 }
 
 // OwnFields returns what a column of a bank's own list can be read as.

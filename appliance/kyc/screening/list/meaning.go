@@ -16,6 +16,7 @@ const (
 	asListed meaning = iota // nothing softens the party's topics and programmes
 	adverse                 // a reason for caution, but no sanction that binds a bank
 	exposed                 // a PEP and nothing worse
+	penalty                 // adverse, although release 0.7.0 took its authority or programme for a sanction
 )
 
 func (b *builder) readsMeanings() bool { return b.mapping != nil && b.mapping.Day != "" }
@@ -32,6 +33,11 @@ func (b *builder) sumMeanings(meanings []meaning) {
 
 	for i, m := range meanings {
 		switch e := &b.list.Entries[i]; {
+		case m == penalty && b.mapping.Provisional:
+			b.list.Provisional = true
+		case m == penalty:
+			e.Programs = slices.DeleteFunc(slices.Clone(e.Programs), func(code string) bool { return code == unnamedProgramme }) // they are shared
+			fallthrough
 		case m == adverse:
 			e.Adverse, e.Sum = true, SoftenedSum(e.Sum[:])
 		case m == exposed && !slices.Contains(e.Programs, pepProgram):
@@ -54,6 +60,7 @@ const (
 	holdsOffice
 	ofInterest
 	misconduct // its sources call their measures sanctions too
+	penalised  // a kind of misconduct: fined, debarred, excluded or disqualified
 	counterSanctioned
 	linked
 )
@@ -66,8 +73,10 @@ func statementOf(topic string) statement {
 	switch family, _, _ := strings.Cut(topic, "."); {
 	case topic == "crime.terror":
 		return forbids
-	case family == "crime", family == "reg", topic == "wanted", topic == "debarment", topic == "corp.disqual":
+	case family == "crime", topic == "wanted":
 		return misconduct
+	case family == "reg", topic == "debarment", topic == "corp.disqual":
+		return penalised
 	case IsPEPTopic(topic):
 		return holdsOffice
 	case family == "poi", topic == "role.oligarch":
@@ -91,7 +100,7 @@ func addProgrammes(e *Entry, sanctions []measure) {
 	says := func(some ...statement) bool {
 		return slices.ContainsFunc(e.Programs, func(code string) bool { return slices.Contains(some, statementOf(code)) })
 	}
-	if !says(misconduct) || says(forbids, counterSanctioned, linked) {
+	if !says(misconduct, penalised) || says(forbids, counterSanctioned, linked) {
 		return
 	}
 	for _, s := range sanctions {
@@ -117,9 +126,17 @@ func meaningOfTopics(e *Entry, sanctions []measure, isRelated bool) meaning {
 	}
 	// Anything but a person may be linked by being owned: older exports lack the topic sanction.control.
 	mayBeOwned := e.Kind != Person || e.Untyped
+	says[misconduct] = says[misconduct] || says[penalised]
 
 	switch {
-	case says[forbids], (says[linked] || says[ofInterest]) && mayBeOwned, !says.explains(programmes, sanctions):
+	case says[forbids], says[linked] && mayBeOwned:
+		return asListed
+	case says[ofInterest] && mayBeOwned, !says.explains(programmes, sanctions):
+		// The publisher files a penalty as a sanction too, under any authority and programme, but gives only a real one that topic.
+		isFrozen := slices.ContainsFunc(sanctions, func(s measure) bool { return s.freezes && !s.ended })
+		if says[penalised] && !isFrozen && (len(programmes) > 0 || says[counterSanctioned] || says[linked]) {
+			return penalty
+		}
 		return asListed
 	case says[counterSanctioned], says[linked], says[misconduct] && len(programmes) > 0:
 		return adverse
@@ -168,6 +185,9 @@ var (
 		`\b(?:bundestag|bundesrat|landtag|duma|knesset|sejm|seimas|saeima|riigikogu|riksdag|storting\w*|althing\w*|sabor|sabha|rada|abgeordnetenwatch)\b|` +
 		`(?:federation|national|shura) council|committee of the regions|cabinet|ministers|governors|mayors|councill?ors|judges|judicia|ambassadors|` +
 		`officials|declarations|government directory|enterprises leadership|\bplum\b|^wikidata persons in relevant categories$`)
+	// penaltySource matches the sources of fines, debarments and exclusions, unless prohibitingSource does too.
+	penaltySource     = regexp.MustCompile(`(?i)debar|exclusion|excluded|disqualif|ineligible|enforcement|penalt|\bfines\b|disciplinary`)
+	prohibitingSource = regexp.MustCompile(`(?i)sanction|designat|\bsdn\b|freez|frozen|terror|embargo|export|\bitar\b|\baeca\b|\bddtc\b`)
 	// neutralSource matches the databases that only add details to a party whom another source lists.
 	neutralSource = regexp.MustCompile(`(?i)^wikidata$|opencorporates|\bgleif\b|\bpermid\b|` +
 		`\begrul\b|(?:business|company|companies|commercial) regist(?:er|ry)|people with significant control`)
@@ -176,6 +196,8 @@ var (
 // classifySource returns what the title of a source says. The publisher's own name says nothing.
 func classifySource(title string) statement {
 	switch title = strings.ReplaceAll(title, "OpenSanctions", ""); {
+	case penaltySource.MatchString(title) && !prohibitingSource.MatchString(title):
+		return penalised
 	case adverseSource.MatchString(title):
 		return forbids
 	case officeSource.MatchString(title):

@@ -59,9 +59,12 @@ func (ix *Index) findCandidates(s *scratch, asked *queryName, q *Query) []candid
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(b.bits, a.bits), cmp.Compare(a.alias, b.alias))
 	})
-	best, of := all[:0], map[int32]int{}
+	best, of := all[:0], map[alias]int{}
 	for _, c := range all {
-		e := ix.aliases[c.alias].entry
+		if ix.aliases[c.alias].style&asked.style == 0 {
+			continue
+		}
+		e := alias{entry: ix.aliases[c.alias].entry, style: ix.aliases[c.alias].style} // no reading displaces another
 		if of[e]++; of[e] <= maxPerEntry {
 			best = append(best, c)
 		}

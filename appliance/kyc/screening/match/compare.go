@@ -41,8 +41,9 @@ type alignment struct {
 	lacksFirst            bool // the entry has no counterpart for the query's first word
 }
 
-// compare scores a query name against a listed name. The hit's Parts are overwritten by the next call.
-func (ix *Index) compare(s *scratch, asked *queryName, alias int32, q *Query) Hit {
+// compare scores a query name against a listed name. The hit's Parts are overwritten by the next call. sameWords says that both have
+// the same words, which makes them identical however these are paired.
+func (ix *Index) compare(s *scratch, asked *queryName, alias int32, q *Query, sameWords bool) Hit {
 	e := &ix.entries[ix.aliases[alias].entry]
 	ids := ix.wordsOf(alias)
 	ids = ids[:min(len(ids), maxWords)]
@@ -60,15 +61,20 @@ func (ix *Index) compare(s *scratch, asked *queryName, alias int32, q *Query) Hi
 	a.addUnpaired()
 	s.counted = a.counted
 
-	h := Hit{List: ix.lists[e.list].ID, Version: ix.lists[e.list].Version, Matcher: Version, Entry: e.ID, Alias: int(alias - e.aliases), Parts: a.parts}
+	h := Hit{List: ix.lists[e.list].ID, Version: ix.lists[e.list].Version, Matcher: Version, Entry: e.ID, Alias: int(ix.aliases[alias].name), Parts: a.parts}
 	defer func() { s.parts = h.Parts[:0] }()
 	h.Weak = e.Names[h.Alias].Weak
-	identical := a.isComplete() && !a.inexact
-	if a.bits < minNameBits && !identical {
+	identical := sameWords || (a.isComplete() && !a.inexact)
+	inside := a.isInside(q.Kind, e.Kind)
+	if a.bits < minNameBits && !identical && !inside {
 		return Hit{Parts: h.Parts}
 	}
 	f := scoreFacts(q, e.Entry, &h)
 	how, bits := a.judge(ix.fitBits(e), f)
+	if inside && !f.otherBirth {
+		how = Fits
+		bits = a.judgeInside(ix.fitBits(e))
+	}
 	if how != "" {
 		h.Parts = append(h.Parts, Part{What: Name, How: how, Listed: a.describeFrequency(how), Bits: float64(bits) / oneBit})
 	}
@@ -92,6 +98,9 @@ func (a *alignment) addPair(x wordPair) {
 	w, v := &a.asked.words[x.at], a.listed[x.listed]
 	if x.asked == 1 && x.words == 1 && !identifies(w.Kind) && identifies(a.roles[x.listed]) && x.How != word.Same {
 		return // a title or legal form does not stand for a name that resembles it
+	}
+	if !a.asked.person && w.Numeral && v.Numeral && x.How != word.Same {
+		return
 	}
 	a.did[x.at], a.did[lastAsked], a.had[x.listed], a.had[lastListed] = true, true, true, true
 	asked, listed := w.Text, v.Text
@@ -174,8 +183,8 @@ func (a *alignment) addUnpaired() {
 			continue
 		}
 		k := max(0, slices.IndexFunc(listed, func(j int) bool { return a.roles[j] == w.Kind }))
-		isNumber := func(k word.Kind) bool { return k == word.Number || k == word.Initial && !a.asked.person }
-		a.conflicts, a.otherNumber = a.conflicts+1, a.otherNumber || isNumber(w.Kind) && isNumber(a.roles[listed[k]])
+		a.conflicts++
+		a.otherNumber = a.otherNumber || (a.isNumber(w) && a.isNumber(a.listed[listed[k]]))
 		a.add(Different, w.Text, a.listed[listed[k]].Text, -otherWord)
 		listed = slices.Delete(listed, k, k+1)
 	}
@@ -189,6 +198,11 @@ func (a *alignment) addUnpaired() {
 		}
 		a.add(Alone, "", a.listed[j].Text, -cost)
 	}
+}
+
+// isNumber reports whether a word tells the members of a series apart.
+func (a *alignment) isNumber(w *word.Word) bool {
+	return w.Kind == word.Number || (!a.asked.person && (w.Kind == word.Initial || w.Numeral))
 }
 
 func (a *alignment) addCut(asked, listed string) {

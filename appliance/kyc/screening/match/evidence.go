@@ -28,6 +28,8 @@ const (
 	onlyWord = oneBit * 3
 	// maxConflicting keeps names that contradict each other below Alert, unless the date of birth agrees.
 	maxConflicting = oneBit * 19
+	// leastAlerting is the least whole number of bits that reaches Alert.
+	leastAlerting = oneBit * 22
 	// sameInitial assumes about fourteen equally likely initials.
 	sameInitial = oneBit * 4
 	// minNameBits is the evidence needed from the name alone, because many people share a date of birth.

@@ -84,6 +84,8 @@ func TestNameAlone(t *testing.T) {
 		{o, "Utopia Global Trading", "Global Trading", false},
 		{o, "Utopia Shipping", "Utopia Insurance", false},
 		{o, "Utopia Northern Growth Fund II", "Utopia Northern Growth Fund III", false},
+		{o, "Utopia Northern Growth Fund VI", "Utopia Northern Growth Fund VII", false},
+		{o, "Utopia Northern Growth Fund Six", "Utopia Northern Growth Fund Seven", false},
 		{v, "OCEAN PEARL II", "M/V Ocean Pearl 2", true},
 		{v, "OCEAN PEARL 12", "Ocean Pearl 1", false},
 	} {

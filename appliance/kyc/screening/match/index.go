@@ -18,6 +18,7 @@ type Index struct {
 	words      []int32 // words of all aliases, concatenated
 	vocabulary *word.Vocabulary
 	postings   postings           // word → aliases
+	wordSets   []wordSet          // sorted
 	names      []int32            // entries per word; counted over all lists, also in a Subindex
 	total      int                // number of entries
 	sizes      []listSize         // indexed like lists
@@ -30,14 +31,17 @@ type Index struct {
 
 type entry struct {
 	*list.Entry
-	list    int32
-	aliases int32 // index of its first alias
+	list int32
 }
 
-// alias is one name of an entry.
+func (e *entry) isPerson() bool { return e.Kind == list.Person }
+
+// alias is one reading of a name of an entry.
 type alias struct {
 	entry int32
 	first uint32 // index of its first word
+	name  uint16 // index into the entry's names, of which a list has at most 10,000
+	style style
 }
 
 // postings maps each word to the aliases that contain it.
@@ -90,7 +94,6 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 			return nil, err
 		}
 		e := &ix.entries[i]
-		e.aliases = int32(len(ix.aliases))
 		for _, d := range e.Documents {
 			number := extractNumber(d.Number)
 			for _, n := range []string{normaliseNumber(d.Number), normaliseNumber(number), normaliseNumber(trimLabel(number))} {
@@ -99,14 +102,17 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 				}
 			}
 		}
-		for _, n := range e.Names {
-			ix.aliases = append(ix.aliases, alias{int32(i), uint32(len(ix.words))})
-			for _, t := range splitName(r, n.Text, e.Kind == list.Person) {
-				ix.words = append(ix.words, ix.vocabulary.Add(t))
+		for j, n := range e.Names {
+			for _, read := range listedReadingsOf(r, n.Text, e.isPerson()) {
+				ix.aliases = append(ix.aliases, alias{int32(i), uint32(len(ix.words)), uint16(j), read.style})
+				for _, t := range read.words {
+					ix.words = append(ix.words, ix.vocabulary.Add(t))
+				}
 			}
 		}
 	}
 	ix.buildPostings()
+	ix.buildWordSets()
 	ix.addTraits()
 	ix.scratches.New = func() any {
 		return &scratch{

@@ -8,8 +8,8 @@ import (
 	"gatehouse/appliance/kyc/screening/list"
 )
 
-// Version is the version of the matching algorithm. Another version may find different hits.
-const Version = "2"
+// Version is the version of the matching algorithm. Another version may find different hits, so raising it rescreens every customer.
+const Version = "3"
 
 // These are the default score thresholds.
 const (
@@ -47,6 +47,9 @@ type Hit struct {
 	Weak    bool   // the publisher marks that name as low quality
 	Score   float64
 	Parts   []Part
+	// Usual holds the parts of the normalised names if these are a hit too, but another reading scores higher. Earlier judgements
+	// are about them.
+	Usual []Part
 	// Certain is true for an identical full name without a conflicting date of birth, and for an identical
 	// document. Such a hit alerts whatever its score.
 	Certain bool

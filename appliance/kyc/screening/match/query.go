@@ -11,12 +11,13 @@ import (
 // maxWords limits the words of a name that are compared. The longest listed names have about twenty.
 const maxWords = 16
 
-// servant begins the names that Reader.Split joins with the next word.
+// servant begins the names that Reader.Normalise joins with the next word.
 const servant = "abd"
 
 // queryName is one name of a query, read either as a person's or as that of an organisation, ship or aircraft.
 type queryName struct {
 	person bool
+	style  style
 	words  []word.Word    // Kind is the word's role in this name
 	spare  [maxWords]bool // titles within the name, which need no counterpart
 	units  []searchTerm
@@ -29,14 +30,6 @@ type searchTerm struct {
 	at, words int
 }
 
-// splitName splits a person's name, or any other.
-func splitName(r *word.Reader, name string, person bool) []word.Text {
-	if person {
-		return r.Split(name)
-	}
-	return r.SplitOrganisation(name)
-}
-
 // needsReading reports whether a name of the given kind, read as a person's or as any other, can match some entry.
 func (ix *Index) needsReading(kind list.Kind, person bool) bool {
 	return slices.ContainsFunc(ix.kinds, func(k entryKind) bool {
@@ -44,9 +37,9 @@ func (ix *Index) needsReading(kind list.Kind, person bool) bool {
 	})
 }
 
-func (ix *Index) parseName(name string, person bool) queryName {
-	q := queryName{person: person}
-	texts := splitName(ix.vocabulary.Reader, name, person)
+func (ix *Index) parseName(name string, read reading, person bool) queryName {
+	q := queryName{person: person, style: read.style}
+	texts := read.words
 	if person && len(texts) == 1 && !texts[0].Loose && len(texts[0].Latin) > 5 && strings.HasPrefix(texts[0].Latin, servant) && len(strings.Fields(name)) > 1 {
 		// In Abdul Azhar, the second word may be the surname, after half of a given name such as Abdul Rauf.
 		texts = []word.Text{{Latin: servant}, {Latin: texts[0].Latin[len(servant):]}}

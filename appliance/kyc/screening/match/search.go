@@ -43,7 +43,9 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 	}
 	s := ix.scratches.Get().(*scratch)
 	defer ix.scratches.Put(s)
-	best, known := map[int32]Hit{}, similarWords{}
+	best := map[int32]Hit{}
+	usual := map[int32]Hit{} // of the normalised readings alone
+	known := similarWords{}
 	for _, name := range q.Names {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -52,16 +54,24 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 			if !ix.needsReading(q.Kind, person) {
 				continue
 			}
-			asked := ix.parseName(name, person)
-			ix.lookupName(s, &asked, known)
-			for _, c := range ix.findCandidates(s, &asked, &q) {
-				of := ix.aliases[c.alias].entry
-				h := ix.compare(s, &asked, c.alias, &q)
-				if was, ok := best[of]; (h.Score >= least || h.Certain || h.Fits) && (!ok || isBetter(&h, &was)) {
-					h.Parts = slices.Clone(h.Parts)
-					best[of] = h
-				}
+			for _, read := range readingsOf(ix.vocabulary.Reader, name, person) {
+				asked := ix.parseName(name, read, person)
+				ix.lookupName(s, &asked, known)
+				ix.compareAll(s, &asked, &q, ix.findIdentical(&q, read.words, person), func(a alias, h Hit) {
+					if h.Score >= least || h.Certain || h.Fits {
+						keepBetter(best, a.entry, h)
+					}
+					if read.style&a.style&normalised != 0 && (h.Score >= min(least, Note) || h.Certain) {
+						keepBetter(usual, a.entry, h)
+					}
+				})
 			}
+		}
+	}
+	for of, h := range best {
+		if u, found := usual[of]; found && isBetter(&h, &u) {
+			h.Usual = u.Parts
+			best[of] = h
 		}
 	}
 	ix.addDocumentHits(&q, best)
@@ -73,6 +83,27 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.List, b.List), cmp.Compare(a.Entry, b.Entry))
 	})
 	return hits, nil
+}
+
+// compareAll compares a query name with its candidates, and with the aliases that have the same words. A hit's Parts are valid only
+// during the call of do.
+func (ix *Index) compareAll(s *scratch, asked *queryName, q *Query, identical []int32, do func(alias, Hit)) {
+	for _, a := range identical {
+		do(ix.aliases[a], ix.compare(s, asked, a, q, true))
+	}
+	for _, c := range ix.findCandidates(s, asked, q) {
+		if _, done := slices.BinarySearch(identical, c.alias); !done {
+			do(ix.aliases[c.alias], ix.compare(s, asked, c.alias, q, false))
+		}
+	}
+}
+
+// keepBetter stores a hit on an entry, unless there is one as good.
+func keepBetter(best map[int32]Hit, entry int32, h Hit) {
+	if was, found := best[entry]; !found || isBetter(&h, &was) {
+		h.Parts = slices.Clone(h.Parts)
+		best[entry] = h
+	}
 }
 
 // isBetter reports whether a is the better of two hits on one entry. A name that alerts by itself is never

@@ -58,7 +58,7 @@ func (ix *Index) addTraits() {
 		}
 		t := packBirths(e.Births)
 		t.group = group
-		for range e.Names {
+		for len(ix.traits) < len(ix.aliases) && ix.aliases[len(ix.traits)].entry == int32(i) {
 			ix.traits = append(ix.traits, t)
 		}
 	}

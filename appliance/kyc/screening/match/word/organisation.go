@@ -30,10 +30,18 @@ func parsePhrases(text string) map[string][]phrase {
 	return all
 }
 
-// SplitOrganisation splits the name of an organisation, ship or aircraft. Unlike in a person's name, single
-// letters form one word (A.B.C.), and legal forms, numbers and usual abbreviations get one spelling.
-func (r *Reader) SplitOrganisation(name string) []Text {
-	in := r.joinLetters(r.Split(name))
+// IsBranch reports whether a word names a dependent part of a firm.
+func (w *Word) IsBranch() bool {
+	switch w.Text {
+	case "branch", "subsidiary", "representative", "niederlassung", "zweigniederlassung", "zweigstelle", "filiale", "filial", "filiaal",
+		"succursale", "sucursal", "oddzial", "subesi", "predstavitelstvo":
+		return true
+	}
+	return false
+}
+
+// replacePhrases replaces each phrase with its word.
+func (r *Reader) replacePhrases(in []Text) []Text {
 	out := in[:0]
 	for len(in) > 0 {
 		t, n := in[0], 1

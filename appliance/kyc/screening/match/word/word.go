@@ -46,6 +46,7 @@ type Word struct {
 	Text     string // lower-case Latin letters and digits
 	Loose    bool   // from a script that leaves vowels out
 	Kind     Kind
+	Numeral  bool   // in an organisation's name, it stands for a number: Six, VII
 	Sound    string // phonetic key
 	Skeleton string // consonant skeleton
 
@@ -140,8 +141,18 @@ type Text struct {
 	Loose bool // see Word
 }
 
-// Split splits a name into its words.
-func (r *Reader) Split(name string) []Text {
+// Normalise returns the words with one spelling for what can be written in several ways. Unlike in a person's name, single letters
+// in any other form one word (A.B.C.), and legal forms, numbers and usual abbreviations are unified.
+func (r *Reader) Normalise(plain []Text, person bool) []Text {
+	words := joinAbdNames(slices.Clone(plain))
+	if person {
+		return words
+	}
+	return r.replacePhrases(r.joinLetters(words))
+}
+
+// SplitPlain splits a name into its words. No word depends on its neighbours.
+func (r *Reader) SplitPlain(name string) []Text {
 	out, b := make([]Text, 0, 4), make([]byte, 0, maxWordLen)
 	loose := false
 	end := func() {
@@ -191,7 +202,7 @@ func (r *Reader) Split(name string) []Text {
 		}
 	}
 	end()
-	return joinAbdNames(out)
+	return out
 }
 
 // fixOCRDigits replaces digits in a word with the letters that OCR confuses them with. An ordinal such as 21st
@@ -254,6 +265,7 @@ func (r *Reader) Word(t Text) Word {
 	} else if len(w.Text) == 1 {
 		w.Kind = Initial
 	}
+	w.Numeral = slices.ContainsFunc(r.phrases[w.Text], func(p phrase) bool { return len(p.words) == 1 && p.short[0] <= '9' })
 	w.families = r.families[nicknameKey(w.Text, w.Sound)]
 	if !t.Loose {
 		w.readings = r.pinyinReadings(w.Text)

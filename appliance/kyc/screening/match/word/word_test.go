@@ -32,7 +32,7 @@ func TestSplit(t *testing.T) {
 		"e\u0301mile ｆｕｌｌ":         "emile full",
 	} {
 		var got []string
-		for _, w := range r.Split(name) {
+		for _, w := range r.Normalise(r.SplitPlain(name), true) {
 			got = append(got, w.Latin)
 		}
 		if strings.Join(got, " ") != want {
@@ -53,7 +53,7 @@ func TestLike(t *testing.T) {
 		{"W", "William", Letter}, {"W", "V", Not},
 		{"Schmidt", "Schimdt", Typo}, {"Burns", "BUMS", Typo}, {"Smith", "Jones", Not}, {"Li", "Lu", Not},
 	} {
-		a, b := r.Word(r.Split(k.a)[0]), r.Word(r.Split(k.b)[0])
+		a, b := r.Word(r.Normalise(r.SplitPlain(k.a), true)[0]), r.Word(r.Normalise(r.SplitPlain(k.b), true)[0])
 		if got, back := a.Compare(&b), b.Compare(&a); got.How != k.want || got != back {
 			t.Errorf("%s, %s: %v, and back %v; want %v", k.a, k.b, got, back, k.want)
 		}
