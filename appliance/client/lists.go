@@ -70,7 +70,7 @@ func (c *Client) ChangeTrust(ctx context.Context, e TrustEdit) (*api.TrustStore,
 	return doJSON[api.TrustStore](ctx, c, newPost("v1", "trust").withForm(parts...))
 }
 
-// PushStatusLists stores the status lists of wallets' issuers, all or none.
+// PushStatusLists stores the status lists of wallets' issuers. If some are refused, the others are still stored.
 func (c *Client) PushStatusLists(ctx context.Context, lists ...*File) (*api.TrustStore, error) {
 	var parts []formPart
 	for _, f := range lists {

@@ -193,7 +193,7 @@ func (k Kind) Description() string {
 		return "This node cannot load a tenant's trust store, so it authenticates no chip and no Aadhaar QR code for that tenant."
 	case TrustStale:
 		return "A master list or a CRL in a trust store is stale, or UIDAI's certificates have expired. New documents may not be recognised, and " +
-			"a recently revoked signer is still trusted."
+			"a recently revoked signer is still trusted. If a status list is stale or missing, its wallets go to review."
 	case EmergencyAccess:
 		return "Within the last week, an administrator's credential was issued on a server, with the shares or the recovery secret."
 	case TierFailing:
@@ -322,7 +322,8 @@ func (k Kind) Advice() string {
 	case TrustUnreadable:
 		return "Check that this node reaches the others. If no node can read the store, run 'gatehouse trust remove all' and import the files again."
 	case TrustStale:
-		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
+		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them. " +
+			"Send status lists with 'gatehouse trust push'."
 	case EmergencyAccess:
 		return "Confirm that it was agreed: the event client.emergency names the credential. If not, run 'gatehouse client revoke', and replace that secret."
 	case WebhookFilling:

@@ -112,13 +112,18 @@ chaos-generator) # a million random commands; they differ on every run, so this 
 chaos-backup) # random writes, administration and faults: whenever a backup verifies, it must restore
 	go test -timeout 2h -count 1 -v -run '^TestVerifiedBackupRestores$' ./appliance -backup-seed "$seed" -backup-seeds 6 -backup-rounds 2
 	;;
-interop) # Credo, an independent wallet, against three nodes and a browser
+interop) # Credo, an independent wallet, against three nodes and a browser; then the EU's reference libraries, which need Maven and a JDK
 	sh cmd/deps.sh test
 	mkdir -p build/credo
 	: >build/credo/go.mod # npm packages contain Go files, which ./... must not find
 	cp appliance/web/capture/testdata/credo/package.json build/credo
 	(cd build/credo && npm install --silent --ignore-scripts --no-audit --no-fund)
 	CREDO=$PWD/build/credo GATEHOUSE_TEST_TIER=full go test -count 1 -v -run '^TestCredo$' ./appliance/web/capture
+	mkdir -p build/eudi/src
+	cp appliance/web/capture/testdata/eudi/pom.xml build/eudi
+	cp appliance/web/capture/testdata/eudi/Wallet.kt build/eudi/src
+	(cd build/eudi && mvn --quiet --batch-mode)
+	EUDI=$PWD/build/eudi GATEHOUSE_TEST_TIER=full go test -count 1 -v -run '^TestEUReferenceLibraries$' ./appliance/web/capture
 	;;
 chaos-sweeps) # all cases of the tests that CI only samples (testtier.Sweep); the journeys and the histories have their own targets
 	sh cmd/deps.sh test full

@@ -37,6 +37,10 @@ type Person struct {
 	Nationalities         []string // of two letters
 	PersonalNumber        string
 	Portrait              []byte
+	// HasPicture means that the picture is not empty. Portrait is nil if it cannot be decoded.
+	HasPicture bool
+	// HasOtherNationality means that an element of the nationalities is withheld or unreadable. It may also be an issuer's decoy.
+	HasOtherNationality bool
 
 	hasGivenName bool // it is disclosed, although it may be empty
 }
@@ -60,21 +64,59 @@ func personOf(claims object, asked []string) Person {
 	}
 	_, p.hasGivenName = wanted[GivenName].(string)
 
-	codes, _ := wanted[Nationalities].([]any)
-	for _, code := range codes[:min(len(codes), maxNationalities)] {
+	p.readNationalities(wanted[Nationalities])
+	p.Portrait, p.HasPicture = portraitOf(wanted[Picture])
+	return p
+}
+
+func (p *Person) readNationalities(claim any) {
+	codes, isArray := claim.([]any)
+	if !isArray && claim != nil {
+		codes = []any{claim}
+	}
+	for _, code := range codes {
 		text, _ := code.(string)
 		text = strings.ToUpper(text)
-		if len(text) == 2 && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == "" && !slices.Contains(p.Nationalities, text) {
+		switch isCode := len(text) == 2 && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""; {
+		case !isCode || len(p.Nationalities) == maxNationalities:
+			p.HasOtherNationality = true
+		case !slices.Contains(p.Nationalities, text):
 			p.Nationalities = append(p.Nationalities, text)
 		}
 	}
+}
 
-	if kind, data, _ := strings.Cut(wanted.text(Picture), ";base64,"); strings.HasPrefix(kind, "data:image/") {
-		if portrait, err := base64.StdEncoding.DecodeString(data); err == nil {
-			p.Portrait = portrait
-		}
+// portraitOf decodes a picture. The rulebook demands a data URL, but the EU's reference issuer writes bare base64url.
+func portraitOf(claim any) (file []byte, isGiven bool) {
+	text, isText := claim.(string)
+	if !isText {
+		return nil, claim != nil
 	}
-	return p
+	if kind, data, found := strings.Cut(text, ","); found && strings.HasPrefix(strings.ToLower(kind), "data:") {
+		text = data
+	}
+	text = strings.Join(strings.Fields(text), "")
+	if text == "" {
+		return nil, false
+	}
+
+	file, err := base64.RawStdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(text, "=")))
+	if err != nil || len(file) == 0 {
+		return nil, true
+	}
+	return file, true
+}
+
+// Lacks returns those of the optional attributes in asked that are missing, unreadable or incomplete.
+func (p Person) Lacks(asked []string) []string {
+	lacks := map[string]bool{
+		Picture:        p.Portrait == nil,
+		PersonalNumber: p.PersonalNumber == "",
+		Nationalities:  len(p.Nationalities) == 0 || p.HasOtherNationality,
+		PlaceOfBirth:   p.BirthPlace == "",
+		Address:        p.Address == "",
+	}
+	return slices.DeleteFunc(Attributes(), func(name string) bool { return !lacks[name] || !slices.Contains(asked, name) })
 }
 
 // line joins the texts of some members with commas, without control characters.

@@ -11,8 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -23,8 +21,8 @@ const (
 	RequestMediaType = "application/oauth-authz-req+jwt"
 	// MaxResponse limits a wallet's response. It leaves room for a portrait of 800 kB, which is encoded three times.
 	MaxResponse = 2 << 20
-	// queryID names the one credential of a request.
-	queryID = "pid"
+	// requestLife is how long a wallet may use a request that it has fetched. It covers the skew of its clock, and as long again.
+	requestLife = 2 * clockSkew
 )
 
 // Access is what a verifier shows to wallets.
@@ -53,6 +51,8 @@ type Request struct {
 	ResponseURI string
 	Attributes  []string
 	Anchors     []*x509.Certificate
+	// HasOneQuery puts all types into one query, because a node of release 0.7.0 takes the answer to no other.
+	HasOneQuery bool
 }
 
 func (r *Request) derive(purpose string) []byte {
@@ -80,11 +80,12 @@ func (r *Request) Sign(now time.Time) (string, error) {
 		"client_id":     r.Access.ClientID(),
 		"aud":           "https://self-issued.me/v2",
 		"iat":           now.Unix(),
+		"exp":           now.Add(requestLife).Unix(),
 		"response_type": "vp_token",
 		"response_mode": "direct_post.jwt",
 		"response_uri":  r.ResponseURI,
 		"nonce":         r.nonce(),
-		"dcql_query":    object{"credentials": []object{r.query()}},
+		"dcql_query":    r.dcql(),
 		"client_metadata": object{
 			"jwks":                 object{"keys": []jose.JSONWebKey{{Key: key.Public(), KeyID: queryID, Use: "enc", Algorithm: string(jose.ECDH_ES)}}},
 			"vp_formats_supported": object{credentialType: object{"sd-jwt_alg_values": algorithms, "kb-jwt_alg_values": algorithms}},
@@ -127,55 +128,6 @@ func SignToken(kind string, claims any, key *ecdsa.PrivateKey, chain []*x509.Cer
 	return signed.CompactSerialize()
 }
 
-// query returns the credential query in DCQL. It names the issuers, so that a wallet without their PID sends nothing.
-func (r *Request) query() object {
-	types := []string{"urn:eudi:pid:1"}
-	keyIDs := []string{}
-	hasAllIDs := len(r.Anchors) > 0
-	for _, c := range r.Anchors {
-		types = append(types, "urn:eudi:pid:"+strings.ToLower(CountryOf(c))+":1")
-		id := c.SubjectKeyId
-		if !c.IsCA { // it signs the credentials itself, and wallets compare the key that has certified it
-			id = c.AuthorityKeyId
-		}
-		keyIDs = append(keyIDs, base64.RawURLEncoding.EncodeToString(id))
-		hasAllIDs = hasAllIDs && len(id) > 0
-	}
-
-	var claims []object
-	for _, name := range r.Attributes {
-		claims = append(claims, object{"id": name, "path": []string{name}})
-	}
-	q := object{
-		"id":         queryID,
-		"format":     credentialType,
-		"meta":       object{"vct_values": slices.Compact(slices.Sorted(slices.Values(types)))},
-		"claims":     claims,
-		"claim_sets": claimSets(r.Attributes),
-	}
-	if hasAllIDs {
-		q["trusted_authorities"] = []object{{"type": "aki", "values": slices.Compact(slices.Sorted(slices.Values(keyIDs)))}}
-	}
-	return q
-}
-
-// claimSets returns every choice of the optional attributes, the fullest first. DCQL has no optional claims, and a wallet that
-// cannot give a whole set gives nothing.
-func claimSets(asked []string) [][]string {
-	sets := [][]string{RequiredAttributes()}
-	for _, name := range slices.Backward(Attributes()[len(RequiredAttributes()):]) {
-		if !slices.Contains(asked, name) {
-			continue
-		}
-		var with [][]string
-		for _, set := range sets {
-			with = append(with, append(slices.Clone(set), name))
-		}
-		sets = append(with, sets...)
-	}
-	return sets
-}
-
 // ErrDeclined means that the customer has refused, or has no fitting credential.
 var ErrDeclined = errors.New("the wallet has declined")
 
@@ -195,16 +147,22 @@ func (r *Request) Open(form url.Values, now time.Time) (*Presentation, error) {
 		}
 	}
 
+	var presented []string
+	for id, tokens := range answer.Tokens {
+		if isQueryID(id) {
+			presented = append(presented, tokens...)
+		}
+	}
 	switch code := cmp.Or(form.Get("error"), answer.Error); {
 	case code == "access_denied":
 		return nil, ErrDeclined
 	case code != "":
 		return nil, ErrFailed
-	case len(answer.Tokens) != 1 || len(answer.Tokens[queryID]) != 1:
-		return nil, errors.New("the response must have exactly one presentation, for the query " + queryID)
+	case len(answer.Tokens) != 1 || len(presented) != 1:
+		return nil, errors.New("the response must have exactly one presentation, for a query of the request")
 	}
 	return &Presentation{
-		Token:      answer.Tokens[queryID][0],
+		Token:      presented[0],
 		Audience:   r.Access.ClientID(),
 		Nonce:      r.nonce(),
 		Attributes: r.Attributes,

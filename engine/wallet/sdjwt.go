@@ -163,6 +163,7 @@ func (d *discloser) object(in map[string]any, depth int) map[string]any {
 	return out
 }
 
+// array leaves nil in the place of a withheld element, which RFC 9901 would remove, so that nobody hides a nationality unnoticed.
 func (d *discloser) array(in []any, depth int) []any {
 	out := []any{}
 	for _, v := range in {
@@ -171,6 +172,8 @@ func (d *discloser) array(in []any, depth int) []any {
 			out = append(out, d.value(v, depth))
 		} else if disclosure := d.take(digest, 1); disclosure != nil {
 			out = append(out, d.value(disclosure[0], depth))
+		} else {
+			out = append(out, nil)
 		}
 	}
 	return out

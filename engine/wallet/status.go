@@ -67,7 +67,7 @@ func ParseStatusList(compact string, anchors []*x509.Certificate, now time.Time)
 		l.Until = l.Issued.Add(max(defaultStatusLife, time.Duration(min(ttl, year))*time.Second))
 	}
 	switch {
-	case l.URI == "" || len(l.URI) > maxURI || strings.ContainsFunc(l.URI, func(r rune) bool { return r <= ' ' || r > '~' }):
+	case !IsListAddress(l.URI):
 		return nil, errors.New("its sub is not an address")
 	case l.Issued.IsZero():
 		return nil, errors.New("it does not say when it was issued (iat)")
@@ -79,6 +79,11 @@ func ParseStatusList(compact string, anchors []*x509.Certificate, now time.Time)
 		return nil, errors.New("its entries do not have 1, 2, 4 or 8 bits")
 	}
 	return l, nil
+}
+
+// IsListAddress reports whether a status list can have a URI as its name.
+func IsListAddress(uri string) bool {
+	return uri != "" && len(uri) <= maxURI && !strings.ContainsFunc(uri, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
 // inflate returns a reader of the entries, so that they are never all in memory.

@@ -21,19 +21,20 @@ const (
 	OtherType  Fault = "other_type"
 	Expired    Fault = "expired"
 	Incomplete Fault = "incomplete" // the name or the date of birth is missing
+	// UnknownIssuer includes a signer whose certificate has expired. Wallets may ignore which issuers a request names.
+	UnknownIssuer Fault = "unknown_issuer"
 )
 
 // Faults that suggest a forgery or a theft.
 const (
-	UnknownIssuer Fault = "unknown_issuer"
-	Forged        Fault = "forged"
-	OtherKey      Fault = "other_key"     // the credential's own key has not signed the presentation
-	OtherRequest  Fault = "other_request" // it was made for another verifier or another nonce
+	Forged       Fault = "forged"
+	OtherKey     Fault = "other_key"     // the credential's own key has not signed the presentation
+	OtherRequest Fault = "other_request" // it was made for another verifier or another nonce
 )
 
 // IsInnocent reports whether f is a fault that an honest wallet can have.
 func (f Fault) IsInnocent() bool {
-	return f == Unreadable || f == OtherType || f == Expired || f == Incomplete
+	return f == Unreadable || f == OtherType || f == Expired || f == Incomplete || f == UnknownIssuer
 }
 
 // Presentation is a wallet's answer with all that it must fit, so that it can be verified again. Its JSON form is stored.
@@ -71,7 +72,7 @@ const (
 // pidType matches the type of the PID rulebook, and the domestic types that extend it.
 var pidType = regexp.MustCompile(`^urn:eudi:pid:([a-z]{2}:)?1$`)
 
-// Verify checks a presentation as of its arrival. A fault that suggests a forgery comes before any other.
+// Verify checks a presentation as of its arrival. If the issuer is trusted, a fault that suggests a forgery comes before any other.
 func Verify(p Presentation, anchors []*x509.Certificate) Result {
 	var r Result
 	if fault, err := r.check(p, anchors); err != nil {

@@ -213,22 +213,6 @@ func TestRequestAndResponse(t *testing.T) {
 	request := newRequest(issuer, 1)
 	signed, err := request.Sign(now())
 	require.NoError(t, err)
-	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(signed, ".")[1])
-	require.NoError(t, err)
-	var claims struct {
-		Query struct {
-			Credentials []struct {
-				Sets [][]string `json:"claim_sets"`
-			}
-		} `json:"dcql_query"`
-	}
-	require.NoError(t, json.Unmarshal(payload, &claims))
-	var optional []string
-	for _, set := range claims.Query.Credentials[0].Sets {
-		optional = append(optional, strings.Join(set[3:], " "))
-	}
-	assert.Equal(t, []string{"address picture", "picture", "address", ""}, optional, "the choices of optional attributes")
-
 	asked, err := testwallet.ReadRequest(signed)
 	require.NoError(t, err)
 	form, err := asked.Answer(issue(t, issuer, nil), now())

@@ -403,3 +403,28 @@ func TestInheritReportsNewerStatusLists(t *testing.T) {
 		Subject: &command.Subject{Id: "sub_trust", Tenant: "ten_a", Key: []byte("wrapped")}})))
 	assert.Regexp(t, "trust store.*status lists", reported(), "the report after the trust store has changed too")
 }
+
+func TestInheritKeepsTheNewestStatusFiles(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	part := func(name string) *command.StatusFile {
+		return &command.StatusFile{
+			Version: &command.TrustVersion{Id: "lst_" + name, Blob: "blob_" + name},
+			Subject: &command.Subject{Id: "sub_" + name, Tenant: "ten_a", Key: []byte("wrapped")},
+		}
+	}
+	push := func(index *command.StatusFile, p *command.ProposeTrust) {
+		p.Version = index.Version
+		p.Subject = index.Subject
+		w.ok(w.command(command.Type_PUSH_STATUS_LISTS, "ten_a", p))
+	}
+	push(part("1"), &command.ProposeTrust{Files: []*command.StatusFile{part("kept"), part("old")}})
+	restored := replayed(t, w.log)
+	push(part("2"), &command.ProposeTrust{Against: "lst_1", Files: []*command.StatusFile{part("new")}, Dropped: []string{"lst_old"}})
+	inherit(t, restored, w.s)
+
+	var blobs []string
+	damage, err := restored.Check(t.Context(), func(name string) error { blobs = append(blobs, name); return nil }, func(int, int) {})
+	assert.NoError(t, err, "checking the state")
+	assert.Empty(t, damage, "damage")
+	assert.ElementsMatch(t, []string{"blob_2", "blob_kept", "blob_new"}, blobs, "the files")
+}

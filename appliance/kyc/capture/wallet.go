@@ -70,6 +70,11 @@ func (s *Service) openRequest(ctx context.Context, row *command.Session, base st
 	if !state.NeedsSelfie(row.Kind) || policy.Settings.WalletSparesSelfie(records.Origin(row)) { // nothing would be compared with it
 		r.Attributes = slices.DeleteFunc(slices.Clone(r.Attributes), func(name string) bool { return name == wallet.Picture })
 	}
+	isFinalised, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.SupportsStatusFiles(), nil })
+	if err != nil {
+		return nil, err
+	}
+	r.HasOneQuery = !isFinalised
 	secret, err := s.secret(row, walletPurpose(number), row.Ticket.Holder)
 	if err != nil {
 		return nil, err
@@ -262,7 +267,7 @@ func (s *Service) IsWalletRevoked(ctx context.Context, row *command.Session) (bo
 		return false, err
 	}
 	checked := wallet.Verify(*presentation, t.Issuers)
-	isRevoked, _ := checked.CheckStatus(t.FindStatusList, t.Issuers, s.store.Now()) // if nobody can tell, the reviewer decides
+	isRevoked, _ := checked.CheckStatus(t.FindStatusList, t.StatusSigners(), s.store.Now()) // if nobody can tell, the reviewer decides
 	return isRevoked, nil
 }
 

@@ -32,7 +32,7 @@ type walletWorld struct {
 	*rand.Rand
 	t                *testing.T
 	bank             *banktest.Bank
-	issuer, stranger *testwallet.Issuer
+	issuer *testwallet.Issuer
 	hasSelfies       bool
 	isListed         bool
 	visits           []*walletVisit
@@ -79,18 +79,18 @@ func (w *walletWorld) showPassport() {
 }
 
 func (w *walletWorld) presentWallet() {
-	v, by := w.newVisit(), w.issuer
+	v := w.newVisit()
 	v.byWallet = true
 	attributes, hasPortrait := passports[v.named].Attributes(), w.IntN(2) == 0
 	if hasPortrait {
 		w.bank.WithPortrait(attributes, passports[v.named])
 	}
 	v.isForged = w.IntN(6) == 0
-	if v.isForged {
-		by = w.stranger
-	}
-	credential, err := by.Issue(attributes, nil, w.bank.Cluster.Now())
+	credential, err := w.issuer.Issue(attributes, nil, w.bank.Cluster.Now())
 	require.NoError(w.t, err, "issuing")
+	if v.isForged {
+		credential.Disclosures = append(credential.Disclosures, credential.Disclosures[0])
+	}
 
 	phone := w.bank.OpenLink(v.reference).Present(credential)
 	before := w.faces(phone.Session.Subject)
@@ -226,12 +226,10 @@ func (w *walletWorld) list() {
 func TestRandomWalletHistories(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	stranger, err := testwallet.New("stranger", "NL")
-	require.NoError(t, err, "creating an unknown issuer")
 	from := numberFromEnv(t, "SEED", 1)
 	for seed := from; seed < from+numberFromEnv(t, "HISTORIES", uint64(testtier.Sweep(12, 1000))); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := &walletWorld{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, bank: banktest.New(t), stranger: stranger, hasSelfies: seed%3 != 0}
+			w := &walletWorld{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, bank: banktest.New(t), hasSelfies: seed%3 != 0}
 			w.issuer = w.bank.TrustWalletIssuer("NL")
 			if w.hasSelfies {
 				w.bank.AgreeSettings(banktest.WalletSettings)

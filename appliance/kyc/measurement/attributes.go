@@ -24,6 +24,9 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 		Nationality: string(country.FromDocument(f.Nationality)),
 		Issuer:      string(country.FromDocument(f.Issuer)),
 	}
+	if hidesNationality(d) {
+		a.Nationality = ""
+	}
 	if d.Type != document.Unknown || d.MRZ != nil { // A document that can be approved must pass the tenant's list of types.
 		a.DocumentType = d.Type
 	}

@@ -61,6 +61,9 @@ func HolderQuery(d *document.Document) match.Query {
 			q.Nationalities = appendMissing(q.Nationalities, []string{code})
 		}
 	}
+	if hidesNationality(d) { // the known ones would count against a match
+		q.Nationalities = nil
+	}
 	if f.Number != "" && !aadhaar.IsMasked(f.Number) {
 		q.Documents = slices.Compact([]string{d.Identity().Number, f.Number})
 	}

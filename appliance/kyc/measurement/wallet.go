@@ -20,11 +20,18 @@ import (
 // WalletTrust holds what a tenant needs to accept wallets.
 type WalletTrust struct {
 	Issuers []*x509.Certificate
-	Access  *wallet.Access // nil if the tenant has none
+	// StatusAnchors sign status lists, but no credentials.
+	StatusAnchors []*x509.Certificate
+	Access        *wallet.Access // nil if the tenant has none
 	// FindStatusList is as in wallet.Result.CheckStatus. It is nil if there are no lists.
 	FindStatusList func(country, uri string) (string, error)
 	// Specimen is nil unless specimens are accepted. It is then among the issuers.
 	Specimen *testwallet.Issuer
+}
+
+// StatusSigners returns the anchors whose status lists count.
+func (t WalletTrust) StatusSigners() []*x509.Certificate {
+	return slices.Concat(t.Issuers, t.StatusAnchors)
 }
 
 // WalletTrust returns the tenant's, with the specimen issuer if specimens are accepted.
@@ -54,6 +61,7 @@ type WalletReport struct {
 // walletCheck holds what was measured of a presentation.
 type walletCheck struct {
 	wallet.Result
+	lacks      []string // attributes that were asked for
 	isSpecimen bool
 	isRevoked  bool
 	noStatus   error // why nobody can tell that
@@ -72,12 +80,13 @@ func (v *verification) readWallet(p *wallet.Presentation) (portrait []byte, err 
 		return nil, err
 	}
 	c := &walletCheck{Result: wallet.Verify(*p, t.Issuers)}
+	c.lacks = c.Person.Lacks(p.Attributes)
 	c.isSpecimen = t.Specimen != nil && c.Anchor != nil && t.Specimen.HasKeyOf(c.Anchor)
 	if c.Fault == "" {
 		if t.FindStatusList == nil {
 			t.FindStatusList = func(_, _ string) (string, error) { return "", nil }
 		}
-		c.isRevoked, c.noStatus = c.CheckStatus(t.FindStatusList, t.Issuers, v.v.now())
+		c.isRevoked, c.noStatus = c.CheckStatus(t.FindStatusList, t.StatusSigners(), v.v.now())
 	}
 
 	v.wallet = c
@@ -92,7 +101,10 @@ func (v *verification) readWallet(p *wallet.Presentation) (portrait []byte, err 
 func valuesOf(p wallet.Person, issuer string) map[string]string {
 	var nationalities []string
 	for _, code := range p.Nationalities {
-		nationalities = append(nationalities, cmp.Or(string(country.FromWallet(code)), "XXX")) // ICAO's code for one that is not known
+		nationalities = append(nationalities, cmp.Or(string(country.FromWallet(code)), ruleset.UnknownNationality))
+	}
+	if len(nationalities) > 0 && p.HasOtherNationality && !slices.Contains(nationalities, ruleset.UnknownNationality) {
+		nationalities = append(nationalities, ruleset.UnknownNationality)
 	}
 	values := map[string]string{
 		document.FieldSurname:       p.FamilyName,
@@ -110,7 +122,7 @@ func valuesOf(p wallet.Person, issuer string) map[string]string {
 	return values
 }
 
-// measureWallet is measureDocument for a presentation. A portrait that cannot be used counts as none.
+// measureWallet is measureDocument for a presentation.
 func (v *verification) measureWallet(ctx context.Context, in Evidence) error {
 	portrait, err := v.readWallet(in.Wallet)
 	if err != nil {
@@ -171,6 +183,27 @@ func (v *verification) addWalletSignals(l *signalList, took float64) {
 	if v.portrait != nil {
 		l.addFact(ruleset.Portrait, true, 0)
 	}
+	if c.isVouchedFor() {
+		v.addAttributeSignals(l)
+	}
+}
+
+// addAttributeSignals says what has become of the optional attributes. Its notes name attributes, and never their values.
+func (v *verification) addAttributeSignals(l *signalList) {
+	c := v.wallet
+	if c.Person.HasPicture && v.v.scope.hasSelfie() {
+		l.addFact(ruleset.WalletPortrait, v.portrait != nil, 0)
+	}
+	if len(c.lacks) > 0 {
+		l.addMissing(ruleset.WalletComplete, "asked for, but missing, incomplete or unreadable: "+strings.Join(c.lacks, ", "))
+	} else {
+		l.addFact(ruleset.WalletComplete, true, 0)
+	}
+}
+
+// hidesNationality reports whether a wallet's credential has a nationality that is not known, so that the others prove too little.
+func hidesNationality(d *document.Document) bool {
+	return d.IsPID() && slices.Contains(Nationalities(d), ruleset.UnknownNationality)
 }
 
 // addWallet adds the presentation's report and the assurance that it gives to a result.

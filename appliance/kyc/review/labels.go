@@ -48,6 +48,8 @@ func ShortReason(code string) string {
 		return "Wallet not on file"
 	case "wallet.other_key":
 		return "Wallet credential copied"
+	case "wallet.portrait_unusable":
+		return "Wallet portrait unusable"
 	case "wallet.replayed":
 		return "Wallet answer replayed"
 	case "wallet.revoked":

@@ -77,6 +77,8 @@ func Meanings() map[string]string {
 		WalletKey:       "The credential's own key has signed the presentation",
 		WalletRequest:   "The presentation was made for this bank and this session's nonce",
 		WalletStatus:    "The issuer has neither revoked nor suspended the credential; unavailable without a current status list",
+		WalletPortrait:  "A face was found in the credential's picture; absent if that is empty or withheld, or there is no selfie",
+		WalletComplete:  "The wallet gave every attribute that was asked for; otherwise unavailable, with a note that names the others",
 		BeyondPrint:     "Only present as a pass, and only in rules: a chip, a signed code, a registry or a wallet proves the holder",
 		ProofFace:       "Only present as a pass, and only in rules: the proof holds, and the selfie matches its portrait",
 

@@ -10,9 +10,11 @@ import (
 
 	"github.com/google/cel-go/cel"
 	"github.com/google/cel-go/common/ast"
+	"github.com/google/cel-go/common/types"
 
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/engine/document"
 )
 
 // Risk ratings.
@@ -180,7 +182,21 @@ func (r *Risk) Rate(f RiskFacts) (rating string, why []string) {
 		}
 		if applies(country.Code(f.Nationality)) || slices.ContainsFunc(f.Nationalities, applies) {
 			raise(r.source.Rules[i].Rating, r.source.Rules[i].Text)
+		} else if f.lacksNationality() && needsNationality(p, variables) {
+			raise(r.source.Rules[i].Rating, r.source.Rules[i].Text+" (assumed, because the wallet has not given every nationality)")
 		}
 	}
 	return rating, why
+}
+
+// lacksNationality reports whether the customer's wallet has left a nationality open. Its holder chooses what it discloses.
+func (f RiskFacts) lacksNationality() bool {
+	return f.DocumentType == document.PID && (len(f.Nationalities) == 0 || slices.Contains(f.Nationalities, UnknownNationality))
+}
+
+// needsNationality reports whether the other variables leave a condition undecided.
+func needsNationality(p cel.Program, variables map[string]any) bool {
+	variables[varNationality] = types.NewUnknown(0, nil)
+	out, _, err := p.Eval(variables)
+	return err == nil && types.IsUnknown(out)
 }

@@ -224,6 +224,8 @@ func Signals() []Signal {
 		{Name: WalletKey, Label: "Wallet holds the credential's key", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
 		{Name: WalletRequest, Label: "Wallet answers this request", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
 		{Name: WalletStatus, Label: "Wallet's credential not revoked", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: WalletPortrait, Label: "Wallet's portrait usable", Unit: Fact, AuditAction: audit.DocumentProcess},
+		{Name: WalletComplete, Label: "Wallet gave all that was asked for", Unit: Fact, AuditAction: audit.DocumentProcess},
 		{Name: BeyondPrint, Label: "Proven by more than MRZ and print", Unit: Fact},
 		{Name: ProofFace, Label: "Proof bound to the face", Unit: Fact},
 

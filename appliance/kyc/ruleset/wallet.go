@@ -15,6 +15,8 @@ const (
 	WalletKey       = "document.wallet.key"
 	WalletRequest   = "document.wallet.request"
 	WalletStatus    = "document.wallet.status"
+	WalletPortrait  = "document.wallet.portrait"
+	WalletComplete  = "document.wallet.complete"
 
 	walletPrefix = "document.wallet."
 )
@@ -24,6 +26,9 @@ const (
 	BeyondPrint = "proof.beyond_print"
 	ProofFace   = "proof.face"
 )
+
+// UnknownNationality is ICAO's code for a nationality that is not specified.
+const UnknownNationality = "XXX"
 
 func (r *Rules) isOfWallet() bool { return r.attributes.DocumentType == document.PID }
 

@@ -42,6 +42,9 @@ func (s *Service) Alarms(ctx context.Context) (Alarms, error) {
 			}
 			stale = append(stale, fmt.Sprintf("tenant %s: %s", t.Id, names))
 		}
+		if missing, err := s.missingStatusLists(ctx, t, rescanAfter); err == nil && len(missing) > 0 && t.Test == "" {
+			stale = append(stale, fmt.Sprintf("tenant %s: open cases wait for the status lists %s", t.Id, joinFirst(missing, ", ")))
+		}
 	}
 	return Alarms{strings.Join(stale, "; "), strings.Join(unreadable, "; ")}, ctx.Err()
 }
@@ -53,8 +56,13 @@ func (s *Set) describeStale(now time.Time) string {
 			names = append(names, item.ID+" since "+item.Expires.Format(time.DateOnly))
 		}
 	}
+	return joinFirst(names, ", ")
+}
+
+// joinFirst joins as many names as a message can hold, and counts the others.
+func joinFirst(names []string, separator string) string {
 	if len(names) > maxInAlarm {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxInAlarm], ", "), len(names)-maxInAlarm)
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxInAlarm], separator), len(names)-maxInAlarm)
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(names, separator)
 }

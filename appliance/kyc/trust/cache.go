@@ -15,7 +15,6 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
 )
 
 const (
@@ -47,11 +46,7 @@ func (s *Service) Trust(ctx context.Context, tenant string) measurement.Trust {
 	}
 	trust := set.trust
 	trust.Wallets.FindStatusList = func(country, uri string) (string, error) {
-		lists, err := s.load(context.WithoutCancel(ctx), t, t.StatusLists) // a trial of another model pack asks later
-		if err != nil {
-			return "", err
-		}
-		return lists.findStatusList(country, uri), nil
+		return s.findStatusList(context.WithoutCancel(ctx), tenant, country, uri) // a trial of another model pack asks later
 	}
 	return trust
 }
@@ -96,8 +91,8 @@ func (s *Service) entry(t *command.Tenant, version string) *loaded {
 	known := s.cache[t.Id]
 	if known[version] == nil {
 		kept := map[string]*loaded{}
-		for _, v := range state.TrustVersions(t) {
-			kept[v.Id] = known[v.Id]
+		for _, v := range []*command.TrustVersion{t.Trust, t.TrustWaiting, t.StatusLists} {
+			kept[v.GetId()] = known[v.GetId()]
 		}
 		kept[version], s.cache[t.Id] = &loaded{lock: semaphore.NewWeighted(1)}, kept
 	}
@@ -109,6 +104,7 @@ func (s *Service) DropTenant(tenant string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.cache, tenant)
+	delete(s.waiting, tenant)
 }
 
 func blobHeader(tenant string, v *command.TrustVersion) blob.Header {
@@ -138,6 +134,9 @@ func (s *Service) read(ctx context.Context, tenant string, v *command.TrustVersi
 		if c.accessKey, err = key.Open(accessKeyPlace(v.Id), c.SealedKey); err != nil {
 			return nil, fmt.Errorf("opening the key of the access certificate: %w", err)
 		}
+	}
+	if len(c.Items) > 0 && c.Items[0].Kind == StatusList && c.Format == format { // which has no certificates to parse
+		return &Set{content: c}, nil
 	}
 	return parseSet(c)
 }

@@ -27,7 +27,7 @@ type Change struct {
 	Files []File
 	// UIDAI says that the certificates in Files are UIDAI's, whatever their subject is.
 	UIDAI bool
-	// Wallet is AsIssuer or AsAccess if Files are for wallets, and otherwise empty.
+	// Wallet is AsIssuer, AsStatus or AsAccess if Files are for wallets, and otherwise empty.
 	Wallet string
 	// Roots and RootSHA256 pin the roots of the master lists in Files. Without them, the roots pinned before apply.
 	Roots      []File
@@ -169,6 +169,10 @@ func (e *editor) remove(s *Set, id string) error {
 	if slices.ContainsFunc(s.Items, func(o Item) bool { return o.ID == id }) {
 		e.Items = slices.DeleteFunc(e.Items, func(o Item) bool { return o.ID == id })
 		return nil
+	}
+	if strings.HasPrefix(id, statusPrefix+"-") {
+		return problem.New(problem.BadValue, "a status list cannot be removed, or an older one could take its place").WithField("remove").
+			WithAdvice("stop pushing it, and it is dropped once it is stale; it stops counting at once if you remove its anchor")
 	}
 	sum, _ := parseFingerprint(id)
 	c := s.findCertificate(sum)

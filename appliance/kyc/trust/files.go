@@ -69,6 +69,11 @@ func (u *unpacker) add(f File, inArchive bool) error {
 		return u.addArchive(f)
 	}
 	text := asciiOf(f.Data)
+	if isEntityList(text) {
+		return refuse(f.Name, "it is a list of trusted entities (ETSI TS 119 602), which is not read").
+			WithAdvice("check its signature, save the certificates of the providers whom you accept, and import those of the service type " +
+				"PID/Issuance with --wallet issuer, and those of PID/Revocation with --wallet status")
+	}
 	if bytes.Contains(text, []byte("-----BEGIN ")) {
 		return u.addPEM(f.Name, text)
 	}
@@ -79,6 +84,21 @@ func (u *unpacker) add(f File, inArchive bool) error {
 		return u.keep(object{File: File{f.Name, der}})
 	}
 	return refuse(f.Name, "it is not a certificate, a CRL or a master list in DER, PEM, LDIF or a zip archive")
+}
+
+// isEntityList reports whether a text is a list of trusted entities in JSON or XML, or a JWS of one.
+func isEntityList(text []byte) bool {
+	mentions := func(text []byte) bool {
+		return bytes.Contains(text, []byte("TrustedEntitiesList")) || bytes.Contains(text, []byte("ListAndSchemeInformation"))
+	}
+	for segment := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '.' || r == '"' }) {
+		if bytes.HasPrefix(segment, []byte("ey")) || bytes.HasPrefix(segment, []byte("ew")) { // a brace in base64url
+			if payload, _ := base64.RawURLEncoding.DecodeString(string(segment)); mentions(payload) {
+				return true
+			}
+		}
+	}
+	return mentions(text)
 }
 
 func (u *unpacker) keep(o object) error {

@@ -9,9 +9,7 @@ package trust
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,13 +35,14 @@ const maxStored = 64 << 20
 type Service struct {
 	store *records.Store
 
-	mu    sync.Mutex
-	cache map[string]map[string]*loaded // by tenant and version
+	mu      sync.Mutex
+	cache   map[string]map[string]*loaded // by tenant and version
+	waiting map[string]*waitingCases      // by tenant
 }
 
 // New returns a Service.
 func New(store *records.Store) *Service {
-	return &Service{store: store, cache: map[string]map[string]*loaded{}}
+	return &Service{store: store, cache: map[string]map[string]*loaded{}, waiting: map[string]*waitingCases{}}
 }
 
 func (s *Service) tenant(name string) (*command.Tenant, error) {
@@ -73,6 +72,9 @@ func (s *Service) Status(ctx context.Context, c access.Caller) (*Status, error) 
 	} else {
 		out.StatusLists = lists.itemsNotIn(&Set{}, now)
 	}
+	if out.MissingStatusLists, err = s.missingStatusLists(ctx, t, 0); err != nil {
+		out.Notes = append(out.Notes, "This node cannot tell which status lists are missing")
+	}
 	if t.TrustWaiting != nil {
 		if next, err := s.load(ctx, t, t.TrustWaiting); err != nil {
 			out.Pending = &Preview{Notes: []string{"This node cannot read the change: " + err.Error()}}
@@ -96,6 +98,9 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	}
 	if t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != c.Client {
 		return nil, problem.New(problem.Busy, "somebody else's change of the trust store awaits approval").WithAdvice("approve or reject it first")
+	}
+	if change.Wallet == AsStatus && !s.hasStatusFiles() { // the release before would trust nothing of such a store
+		return nil, problem.New(problem.BadValue, "not every node may know anchors for status lists yet").WithField("wallet").WithAdvice(finaliseAdvice)
 	}
 	base, err := s.load(ctx, t, state.NewestTrust(t))
 	unreadable := err != nil
@@ -125,7 +130,7 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	next.Notes = append(next.Notes, next.warnings(active)...)
 	e := proposal.Event(c, audit.TrustPropose, "trust", "")
 	e.Facts = compare(active, next, s.store.Now()).facts()
-	if err := s.submit(ctx, c, command.Type_PROPOSE_TRUST, e, next, state.NewestTrust(t).GetId()); err != nil {
+	if err := s.submit(ctx, c, command.Type_PROPOSE_TRUST, e, next, &command.ProposeTrust{Against: state.NewestTrust(t).GetId()}); err != nil {
 		return nil, err
 	}
 	return s.Status(ctx, c)
@@ -148,41 +153,56 @@ func (s *Service) changeableTenant(ctx context.Context, c access.Caller) (t *com
 	return t, err
 }
 
-// submit stores a version and proposes it with a command and its event. The node's sweep collects the blob if that fails.
-func (s *Service) submit(ctx context.Context, c access.Caller, as command.Type, e *command.Event, next *Set, against string) error {
-	tenantKey, err := s.store.TenantKey(c.Tenant)
+// submit stores a version, adds it to p, and proposes that with its event. The node's sweep collects the blob if that fails.
+func (s *Service) submit(ctx context.Context, c access.Caller, as command.Type, e *command.Event, next *Set, p *command.ProposeTrust) error {
+	stored, sum, err := s.write(ctx, c.Tenant, next)
 	if err != nil {
 		return err
 	}
-	u := &command.Subject{Id: s.store.NewID(id.Subject), Tenant: c.Tenant, CreatedNs: s.store.Now().UnixNano()}
+	p.Version = stored.Version
+	p.Subject = stored.Subject
+	if first := next.firstStale(); first != nil {
+		p.Version.StaleItem = first.ID
+		p.Version.StaleNs = boundedNs(first.Expires)
+	}
+	e.ObjectId = p.Version.Id
+	e.Facts["sha256"] = sum
+	_, err = s.store.Propose(ctx, c, as, p, nil, e)
+	return err
+}
+
+// write stores a set as a blob under a new key, and returns its SHA-256 too.
+func (s *Service) write(ctx context.Context, tenant string, set *Set) (_ *command.StatusFile, sum string, err error) {
+	tenantKey, err := s.store.TenantKey(tenant)
+	if err != nil {
+		return nil, "", err
+	}
+	u := &command.Subject{Id: s.store.NewID(id.Subject), Tenant: tenant, CreatedNs: s.store.Now().UnixNano()}
 	key, wrapped, err := tenantKey.NewSubject(u.Id)
 	if err != nil {
-		return err
+		return nil, "", err
 	}
 	v := &command.TrustVersion{Id: s.store.NewID(id.List), Subject: u.Id}
-	b, err := next.encode(key, v.Id)
+	b, err := set.encode(key, v.Id)
 	if err != nil {
-		return err
+		return nil, "", err
 	}
-	if first := next.firstStale(); first != nil {
-		v.StaleItem, v.StaleNs = first.ID, boundedNs(first.Expires)
-	}
-	ref, err := s.store.Copies.Put(ctx, key, blobHeader(c.Tenant, v), bytes.NewReader(b), maxStored)
+
+	ref, err := s.store.Copies.Put(ctx, key, blobHeader(tenant, v), bytes.NewReader(b), maxStored)
 	switch {
 	case errors.Is(err, blob.ErrTooLarge):
-		return problem.New(problem.TooLarge, "the trust store would be larger than %d MB", maxStored>>20).WithAdvice("remove master lists that repeat others")
+		return nil, "", problem.New(problem.TooLarge, "the trust store would be larger than %d MB", maxStored>>20).
+			WithAdvice("remove master lists that repeat others")
 	case errors.Is(err, blob.ErrFull):
-		return problem.New(problem.DiskFull, "there is not enough disk space for the trust store").WithCause(err)
+		return nil, "", problem.New(problem.DiskFull, "there is not enough disk space for the trust store").WithCause(err)
 	case errors.Is(err, replica.ErrOneCopy):
-		return problem.New(problem.Unavailable, "cannot replicate the trust store to another node of the cluster").WithCause(err)
+		return nil, "", problem.New(problem.Unavailable, "cannot replicate the trust store to another node of the cluster").WithCause(err)
 	case err != nil:
-		return err
+		return nil, "", err
 	}
-	u.Key, v.Blob = wrapped, ref.Name
-	e.ObjectId = v.Id
-	e.Facts["sha256"] = fmt.Sprintf("%x", sha256.Sum256(b))
-	_, err = s.store.Propose(ctx, c, as, &command.ProposeTrust{Version: v, Subject: u, Against: against}, nil, e)
-	return err
+	u.Key = wrapped
+	v.Blob = ref.Name
+	return &command.StatusFile{Version: v, Subject: u}, sumOf(b), nil
 }
 
 // boundedNs returns a time in nanoseconds. Certificates may name years up to 9999, which do not fit.

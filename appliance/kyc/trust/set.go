@@ -29,6 +29,7 @@ const (
 	Distrusted Kind = "distrusted" // a CSCA whose key does not count, whichever list has it
 
 	WalletIssuer Kind = "wallet_issuer"
+	WalletStatus Kind = "wallet_status" // an anchor that signs status lists, but no credentials
 	WalletAccess Kind = "wallet_access" // the bank's own certificate, which wallets check
 	StatusList   Kind = "status_list"
 )
@@ -42,6 +43,7 @@ func (k Kind) Label() string {
 		UIDAI:        "UIDAI certificate",
 		Distrusted:   "distrusted CSCA",
 		WalletIssuer: "wallet issuer",
+		WalletStatus: "anchor for status lists",
 		WalletAccess: "wallet access certificate",
 		StatusList:   "status list",
 	}[k]
@@ -74,6 +76,8 @@ type Item struct {
 
 	// Token is a status list, or the registration certificate that goes with an access certificate.
 	Token string `json:"token,omitempty"`
+	// File is the id of the version that holds a status list's token, if the index does not.
+	File string `json:"file,omitempty"`
 }
 
 // content is the stored form of a version.
@@ -116,7 +120,7 @@ func parseSet(c content) (*Set, error) {
 			switch item.Kind {
 			case MasterList, CSCA:
 				known[string(der)], err = chip.ParseCertificate(der)
-			case Distrusted, WalletIssuer, WalletAccess: // parsed apart
+			case Distrusted, WalletIssuer, WalletStatus, WalletAccess: // parsed apart
 			case CRL:
 				s.trust.CSCAs.CRLs, err = appendParsed(s.trust.CSCAs.CRLs, der, chip.ParseCRL)
 			case UIDAI:

@@ -20,6 +20,8 @@ type Status struct {
 	Pending    *Preview
 	// StatusLists holds those of wallets' issuers.
 	StatusLists []ItemStatus
+	// MissingStatusLists holds the addresses of the lists that open cases wait for.
+	MissingStatusLists []string
 	// Notes says what an import has skipped, if it changed nothing.
 	Notes []string
 }

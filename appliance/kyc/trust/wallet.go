@@ -25,13 +25,14 @@ import (
 // Values of Change.Wallet.
 const (
 	AsIssuer = "issuer" // the anchors of providers of PIDs
+	AsStatus = "status" // anchors that sign only status lists
 	AsAccess = "access" // the bank's access certificate with its key, and its registration certificate
 )
 
 // parseWalletTrust returns what a version says about wallets.
 func (c *content) parseWalletTrust() (t measurement.WalletTrust, err error) {
 	for _, item := range c.Items {
-		if item.Kind != WalletIssuer && item.Kind != WalletAccess {
+		if item.Kind != WalletIssuer && item.Kind != WalletStatus && item.Kind != WalletAccess {
 			continue
 		}
 		certificates, err := x509.ParseCertificates(slices.Concat(item.DER...))
@@ -40,6 +41,10 @@ func (c *content) parseWalletTrust() (t measurement.WalletTrust, err error) {
 		}
 		if item.Kind == WalletIssuer {
 			t.Issuers = append(t.Issuers, certificates...)
+			continue
+		}
+		if item.Kind == WalletStatus {
+			t.StatusAnchors = append(t.StatusAnchors, certificates...)
 			continue
 		}
 		key, err := parseAccessKey(c.accessKey)
@@ -53,8 +58,8 @@ func (c *content) parseWalletTrust() (t measurement.WalletTrust, err error) {
 
 func (e *editor) addForWallets(c Change) error {
 	switch {
-	case c.Wallet != AsIssuer && c.Wallet != AsAccess:
-		return problem.New(problem.BadValue, "wallet must be %s or %s", AsIssuer, AsAccess).WithField("wallet")
+	case c.Wallet != AsIssuer && c.Wallet != AsStatus && c.Wallet != AsAccess:
+		return problem.New(problem.BadValue, "wallet must be %s, %s or %s", AsIssuer, AsStatus, AsAccess).WithField("wallet")
 	case c.UIDAI || len(c.Roots) > 0:
 		return problem.New(problem.BadValue, "files for wallets have neither a root nor UIDAI's certificates").WithField("wallet")
 	case c.Wallet == AsAccess:
@@ -68,14 +73,14 @@ func (e *editor) addForWallets(c Change) error {
 		}
 	}
 	for _, o := range u.objects {
-		if err := e.addWalletIssuer(o.File); err != nil {
+		if err := e.addWalletAnchor(o.File, c.Wallet); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *editor) addWalletIssuer(f File) error {
+func (e *editor) addWalletAnchor(f File, role string) error {
 	c, err := x509.ParseCertificate(f.Data)
 	if err != nil {
 		return refuse(f.Name, "the certificate cannot be read: %v", err)
@@ -91,7 +96,15 @@ func (e *editor) addWalletIssuer(f File) error {
 	case e.now.After(c.NotAfter):
 		return refuse(f.Name, "the certificate has expired on %s", c.NotAfter.Format(time.DateOnly)).WithAdvice("import the current one")
 	}
-	return e.put(f.Name, walletItem(WalletIssuer, "issuer", []*x509.Certificate{c}, ""))
+
+	issuer := walletItem(WalletIssuer, "issuer", []*x509.Certificate{c}, "")
+	if role == AsIssuer {
+		return e.put(f.Name, issuer)
+	}
+	if slices.ContainsFunc(e.Items, func(o Item) bool { return o.ID == issuer.ID }) {
+		e.Notes = append(e.Notes, fmt.Sprintf("%s can still sign credentials, until you remove %s", clean(f.Name), issuer.ID))
+	}
+	return e.put(f.Name, walletItem(WalletStatus, "revocation", []*x509.Certificate{c}, ""))
 }
 
 // walletItem returns an item whose id changes with its certificates and its token.

@@ -14,6 +14,7 @@ import (
 )
 
 // This file makes a new customer wait while a sanctions list is too old or missing, and has the rules decide anew afterwards.
+// They do the same for a wallet whose status list has come.
 
 const (
 	// ResumeEvery is how often the leader looks for sessions whose wait is over.
@@ -74,16 +75,20 @@ func (p *Pipeline) ResumeWaiting(ctx context.Context) error {
 	tenants, err := state.Read(p.store.State, (*state.View).Tenants)
 	for _, t := range tenants {
 		if t.SuspendedNs == 0 && t.Deletion == nil && !p.store.IsLocked(t.Id) {
-			err = cmp.Or(err, p.resumeSome(ctx, t.Id))
+			err = cmp.Or(err, p.resumeSome(ctx, t))
 		}
 	}
 	return err
 }
 
-func (p *Pipeline) resumeSome(ctx context.Context, tenant string) error {
+func (p *Pipeline) resumeSome(ctx context.Context, t *command.Tenant) error {
+	tenant := t.Id
 	waiting, err := state.Read(p.store.State, func(v *state.View) ([]*command.Case, error) {
 		return v.Cases(tenant, state.QueueLists, "", maxResumedJobs)
 	})
+	if err == nil && len(waiting) == 0 {
+		waiting, err = p.trust.DecidableCases(ctx, t, maxResumedJobs)
+	}
 	if err != nil || len(waiting) == 0 {
 		return err
 	}

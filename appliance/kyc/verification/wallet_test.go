@@ -1,6 +1,8 @@
 package verification_test
 
 import (
+	"encoding/base64"
+	"fmt"
 	"net/url"
 	"testing"
 	"time"
@@ -120,6 +122,31 @@ func TestOnlyASignedPortraitPutsAFaceOnFile(t *testing.T) {
 	assert.NotEqual(t, state.Approved, b.Reauthenticate("K-1", banktest.Rafael.Selfie()).State, "the thief")
 }
 
+func TestNoPictureIsIgnored(t *testing.T) {
+	b := newWalletBank(t, banktest.WalletSettings)
+	with := func(p banktest.Person, picture string) *testwallet.Credential {
+		attributes := p.Attributes()
+		attributes[wallet.Picture] = picture
+		return b.issue(attributes, nil)
+	}
+	emeka, ingrid, yuki := banktest.Emeka, banktest.Ingrid, banktest.Yuki
+	bare := base64.RawURLEncoding.EncodeToString(b.File(emeka.Passport()))
+	assert.Contains(t, b.present("K-1", with(emeka, bare), banktest.Rafael.Selfie()).Reasons, "match.other_person", "a stranger beside a bare portrait")
+	assert.Equal(t, []string{"wallet.portrait_unusable"}, b.present("K-2", with(ingrid, "no: picture"), ingrid.Selfie()).Reasons, "an unreadable one")
+	assert.Equal(t, state.Approved, b.present("K-3", with(yuki, ""), yuki.Selfie()).State, "an empty one")
+}
+
+func TestMissingAttributesAreInTheDecision(t *testing.T) {
+	b := newWalletBank(t, walletAlone)
+	attributes := banktest.Emeka.Attributes()
+	attributes[wallet.Nationalities] = []any{"NL", map[string]string{"...": "withheld"}}
+	s := b.present("K-1", b.issue(attributes, nil))
+	assert.Contains(t, fmt.Sprint(b.Get(b.Officer, s).Decision.Signals), "unreadable: nationalities, address", "the signals")
+	record, err := b.Subjects.Record(t.Context(), b.Officer, s.Subject)
+	require.NoError(t, err, "reading the record")
+	assert.Equal(t, []string{"NLD", ruleset.UnknownNationality}, record.Signed.Nationalities, "nationalities")
+}
+
 func TestUnprovenSelfieMustBeMatchedLater(t *testing.T) {
 	b := newWalletBank(t, banktest.WalletSettings)
 	emeka, rafael := banktest.Emeka, banktest.Rafael
@@ -195,6 +222,13 @@ func TestCustomerGoesOnWithPictures(t *testing.T) {
 			p.Present(b.issue(emeka.Attributes(), map[string]any{"vct": "urn:library:card"}))
 		},
 		"incomplete": func(p *banktest.Phone) { p.Present(b.issue(map[string]any{wallet.FamilyName: "X"}, nil)) },
+		"unknown_issuer": func(p *banktest.Phone) {
+			foreign, err := testwallet.New("foreign", "FR")
+			require.NoError(t, err)
+			c, err := foreign.Issue(emeka.Attributes(), nil, b.Cluster.Now())
+			require.NoError(t, err)
+			p.Present(c)
+		},
 		"abandoned":  func(p *banktest.Phone) { p.Respond(b.issue(banktest.Ingrid.Attributes(), nil)) },
 		"other_browser": func(p *banktest.Phone) {
 			code := p.Respond(b.issue(banktest.Ingrid.Attributes(), nil))

@@ -101,7 +101,7 @@ func TestCredo(t *testing.T) {
 
 	for i, c := range []struct{ way, want string }{
 		{"plain", "approved"}, {"full", "approved"}, {"domestic", "approved"},
-		{"issuer", "wallet.unknown_issuer"}, {"changed", "wallet.forged"}, {"repeated", "wallet.forged"}, {"key", "wallet.other_key"},
+		{"issuer", "unknown_issuer"}, {"changed", "wallet.forged"}, {"repeated", "wallet.forged"}, {"key", "wallet.other_key"},
 		{"audience", "wallet.replayed"}, {"nonce", "wallet.replayed"}, {"revoked", "wallet.revoked"},
 		{"type", "other_type"}, {"expired", "expired"}, {"browser", "other_browser"},
 	} {

@@ -28,6 +28,9 @@ func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
 		Items:       trustItems("", s.Items),
 		StatusLists: trustItems("", s.StatusLists),
 	}
+	for _, address := range s.MissingStatusLists {
+		p.Notes = append(p.Notes, "Open cases wait for the status list "+address)
+	}
 	if a := s.Active; a != nil {
 		p.By, p.Approver, p.Approved = v.actorLabel(a.By.GetId()), v.actorLabel(a.ApprovedBy.GetId()), timeFromNs(a.ApprovedNs)
 	}

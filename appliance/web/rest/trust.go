@@ -88,6 +88,7 @@ func trustResult(s *trust.Status, err error) (*api.TrustStore, error) {
 	}
 	out := api.TrustStore{Items: trustItems(s.Items), Cscas: trustedCSCAs(s.CSCAs), Unreadable: opt.Of(s.Unreadable), Notes: append([]string{}, s.Notes...)}
 	out.StatusLists = opt.Slice(trustItems(s.StatusLists))
+	out.MissingStatusLists = opt.Slice(s.MissingStatusLists)
 	if v := s.Active; v != nil {
 		out.Version, out.ProposedBy, out.ApprovedBy, out.ApprovedAt = &v.Id, new(v.By.GetId()), new(v.ApprovedBy.GetId()), new(time.Unix(0, v.ApprovedNs).UTC())
 	}

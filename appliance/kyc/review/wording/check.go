@@ -84,6 +84,8 @@ func checkOf(signal string) check {
 		ruleset.WalletKey:          {"Wallet's key", "the credential's", "another"},
 		ruleset.WalletRequest:      {"Wallet's answer", "to this request", "to another request"},
 		ruleset.WalletStatus:       {"Wallet's credential", "not revoked", "revoked"},
+		ruleset.WalletPortrait:     {"Wallet's portrait", "usable", "unusable"},
+		ruleset.WalletComplete:     {"Wallet's attributes", "complete", "incomplete"},
 		ruleset.BeyondPrint:        {"Proof beyond MRZ and print", "given", "not given"},
 		ruleset.ProofFace:          {"Proof of the face", "given", "not given"},
 		ruleset.SelfieFace:         {"Face in the selfie", "found", "not found"},

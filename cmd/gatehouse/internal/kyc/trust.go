@@ -2,7 +2,9 @@ package kyc
 
 import (
 	"context"
+	"errors"
 	"flag"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +25,8 @@ Prints the lists and certificates that chips, Aadhaar QR codes and wallets are
 checked against, and what a pending change would add and remove. With COUNTRY, a code
 of two letters, prints that country's CSCAs with their fingerprints instead.
 
-Exit codes: 0 all is up to date; 1 an item is stale, or the node cannot read the store.
+Exit codes: 0 all is up to date; 1 an item is stale, a status list is missing, or the node
+cannot read the store.
 
 Example:
   gatehouse trust status DE`,
@@ -44,8 +47,9 @@ from a source other than the list. Later lists of the same publisher need no fla
 A CRL must be signed by a trusted CSCA. A list or a CRL that is older than the stored
 one is refused.
 
-For wallets, '--wallet issuer' imports the anchors of providers of PIDs. '--wallet access'
-imports the bank's access certificate, with its key and its registration certificate.
+For wallets, '--wallet issuer' imports the anchors of providers of PIDs, and '--wallet status'
+anchors that sign only status lists. '--wallet access' imports the bank's access
+certificate, with its key and its registration certificate.
 
 Exit codes: 3 a file is refused: the message names it and the cause.
 
@@ -55,7 +59,7 @@ Example:
 			cli.ListVar(fs, &o.roots, "root", "`FILE` with the root certificate of a master list; may be repeated")
 			cli.ListVar(fs, &o.edit.RootSHA256, "root-sha256", "the root certificate's `FINGERPRINT`; may be repeated")
 			fs.BoolVar(&o.edit.UIDAI, "uidai", false, "the certificates are UIDAI's, although their subject does not say so")
-			fs.StringVar(&o.edit.Wallet, "wallet", "", "the files are for wallets, in the `ROLE` issuer or access")
+			fs.StringVar(&o.edit.Wallet, "wallet", "", "the files are for wallets, in the `ROLE` issuer, status or access")
 		},
 		Run: o.runImport,
 	}, {
@@ -65,11 +69,12 @@ Example:
 		Summary: "store the status lists of wallets' issuers",
 		Manual: `
 Uploads Token Status Lists in JWT form, which say whose credentials are revoked. They
-count at once, without a second person. An issuer in the trust store must have signed
-each, and none may be stale or older than the stored one. Push all lists in one call,
-from a job that runs more often than they expire.
+count at once, without a second person. An anchor in the trust store must have signed
+each, and none may be stale or older than the stored one. A tenant has at most 1,000.
+Push them from a job that runs more often than they expire. It also prints the addresses
+of the lists that open cases still wait for.
 
-Exit codes: 3 a file is refused, and none was stored: the message names it and the cause.
+Exit codes: 3 a file is refused: the message names it and the cause. The others are stored.
 
 Example:
   gatehouse trust push lists/*.jwt`,
@@ -121,13 +126,57 @@ func (o *trustOptions) runImport(ctx context.Context, c *cli.Call, args []string
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, o.edit) }, describeTrustChange)
 }
 
+// runTrustPush goes on after a failure, so that no file keeps another's revocations out.
 func runTrustPush(ctx context.Context, c *cli.Call, args []string) error {
-	files, done, err := openUploads(args)
-	defer done()
-	if err != nil {
-		return err
+	return cli.CallAndPrint(c, func(n *client.Client) (store *api.TrustStore, failures error) {
+		for _, names := range batchesOf(args) {
+			files, done, err := openUploads(names)
+			if err == nil {
+				store, err = n.PushStatusLists(ctx, files...)
+			}
+			done()
+			if failures == nil {
+				failures = err
+			} else if err != nil {
+				failures = errors.Join(failures, err)
+			}
+		}
+		return store, failures
+	}, describeStatusLists)
+}
+
+// batchesOf groups files into requests that a node takes. A file that cannot be read, or is too large for any, is alone.
+func batchesOf(names []string) (batches [][]string) {
+	const maxBytes, maxFiles = 32 << 20, 250 // well below a form's limits, and those on open files
+	var batch []string
+	var size int64
+	for _, name := range names {
+		n, ok := readableSize(name)
+		if !ok || n > maxBytes {
+			batches = append(batches, []string{name})
+			continue
+		}
+		if size+n > maxBytes || len(batch) == maxFiles {
+			batches = append(batches, batch)
+			batch = nil
+			size = 0
+		}
+		batch = append(batch, name)
+		size += n
 	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.PushStatusLists(ctx, files...) }, describeStatusLists)
+	if batch != nil {
+		batches = append(batches, batch)
+	}
+	return batches
+}
+
+func readableSize(name string) (size int64, ok bool) {
+	info, err := os.Stat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return 0, false
+	}
+	f, err := os.Open(name)
+	return info.Size(), err == nil && f.Close() == nil
 }
 
 func describeStatusLists(s *api.TrustStore) string {
@@ -138,6 +187,9 @@ func describeStatusLists(s *api.TrustStore) string {
 			w.WriteString(", STALE")
 		}
 		w.Printf("\n    %s\n", i.Name)
+	}
+	for _, address := range cli.ValueOr(s.MissingStatusLists, nil) {
+		w.Printf("  status list that open cases wait for, MISSING\n    %s\n", address)
 	}
 	return w.String()
 }
@@ -167,7 +219,7 @@ func runTrustStatus(ctx context.Context, c *cli.Call, args []string) error {
 			return nil, err
 		}
 		all := slices.Concat(s.Items, cli.ValueOr(s.StatusLists, nil))
-		if s.Unreadable != nil || slices.ContainsFunc(all, func(i api.TrustItem) bool { return i.Stale }) {
+		if s.Unreadable != nil || s.MissingStatusLists != nil || slices.ContainsFunc(all, func(i api.TrustItem) bool { return i.Stale }) {
 			c.Exit = cli.ExitFailure
 		}
 		s.Cscas = slices.DeleteFunc(s.Cscas, func(c api.TrustCertificate) bool { return len(args) == 1 && !strings.EqualFold(c.Country, args[0]) })

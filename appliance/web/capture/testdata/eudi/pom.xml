@@ -1,0 +1,24 @@
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>gatehouse</groupId>
+  <artifactId>wallet</artifactId>
+  <version>1</version>
+  <properties><project.build.sourceEncoding>UTF-8</project.build.sourceEncoding></properties>
+  <dependencies>
+    <dependency><groupId>eu.europa.ec.eudi</groupId><artifactId>eudi-lib-jvm-sdjwt-kt</artifactId><version>0.21.0</version></dependency>
+    <dependency><groupId>eu.europa.ec.eudi</groupId><artifactId>eudi-lib-jvm-openid4vp-kt</artifactId><version>0.17.0</version></dependency>
+    <dependency><groupId>io.ktor</groupId><artifactId>ktor-client-java-jvm</artifactId><version>3.6.0</version></dependency>
+  </dependencies>
+  <build>
+    <defaultGoal>kotlin:compile dependency:copy-dependencies</defaultGoal>
+    <sourceDirectory>src</sourceDirectory>
+    <plugins>
+      <plugin>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-maven-plugin</artifactId>
+        <version>2.4.20</version>
+        <configuration><jvmTarget>17</jvmTarget><useDaemon>false</useDaemon></configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
