@@ -129,7 +129,9 @@ func TestNoPictureIsIgnored(t *testing.T) {
 		attributes[wallet.Picture] = picture
 		return b.issue(attributes, nil)
 	}
-	emeka, ingrid, yuki := banktest.Emeka, banktest.Ingrid, banktest.Yuki
+	emeka := banktest.Emeka
+	ingrid := banktest.Ingrid
+	yuki := banktest.Yuki
 	bare := base64.RawURLEncoding.EncodeToString(b.File(emeka.Passport()))
 	assert.Contains(t, b.present("K-1", with(emeka, bare), banktest.Rafael.Selfie()).Reasons, "match.other_person", "a stranger beside a bare portrait")
 	assert.Equal(t, []string{"wallet.portrait_unusable"}, b.present("K-2", with(ingrid, "no: picture"), ingrid.Selfie()).Reasons, "an unreadable one")
