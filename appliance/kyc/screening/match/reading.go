@@ -46,9 +46,13 @@ func listedReadingsOf(r *word.Reader, name string, person bool) []reading {
 		return all
 	}
 	for _, h := range HoldersOf(name) {
-		words := r.SplitPlain(h.passportName())
+		printed := h.passportName()
+		words := r.SplitPlain(printed)
 		if len(words) > 0 && !slices.ContainsFunc(all, func(o reading) bool { return haveSameWords(o.words, words) }) {
 			all = append(all, reading{words: words})
+		}
+		if printed != "" && len(printed) < passportChars-len("<<") {
+			break // It was not cut, so the other order has the same words.
 		}
 	}
 	return all

@@ -48,11 +48,18 @@ const passportChars = 39
 
 // passportName returns the name as it is read from Passport, or "".
 func (h Holder) passportName() string {
-	lines := h.Passport()
-	if lines == nil {
+	if !isLatin(h.Surname + h.Given) {
 		return ""
 	}
-	surname, given, _ := strings.Cut(lines[0][len(lines[0])-passportChars:], "<<")
+	surname, given := mrz.Transliterate(h.Surname), mrz.Transliterate(h.Given)
+	if surname == "" {
+		return ""
+	}
+	if len(surname)+len("<<")+len(given) > passportChars { // Composing every MRZ would slow down the index of a long list.
+		if lines := h.Passport(); lines != nil {
+			surname, given, _ = strings.Cut(lines[0][len(lines[0])-passportChars:], "<<")
+		}
+	}
 	return strings.TrimSpace(strings.ReplaceAll(given+" "+surname, "<", " "))
 }
 
