@@ -86,7 +86,10 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 			ix.entries = append(ix.entries, entry{list: int32(i), Entry: &l.Entries[j]})
 		}
 		slices.SortFunc(ix.entries[first:], func(a, b entry) int {
-			return cmp.Or(cmp.Compare(a.ID, b.ID), slices.Compare(a.Sum[:], b.Sum[:]))
+			if order := cmp.Compare(a.ID, b.ID); order != 0 {
+				return order
+			}
+			return slices.Compare(a.Sum[:], b.Sum[:])
 		})
 	}
 	for i := range ix.entries {
