@@ -16,7 +16,8 @@ func TestCategoryOfOwnEntry(t *testing.T) {
 	for want, texts := range map[screening.Category][]string{
 		screening.PEP: {"pep", "PEP", "PEPs", "P.E.P.", "Foreign PEP (tier 1)", "pep_domestic", "Politically exposed person", "RCA",
 			"Politisch exponierte Person", "Personne politiquement exposée", "PEP, not sanctioned"},
-		screening.Sanctions:    {"sanctions", "Sanctioned", "Sanktionsliste", "Sanções", "Санкции", "PEP; sanctions", "PEP / Sanction", "OFAC Non-SDN", "OFAC", "OFAC fine; OFAC"},
+		screening.Sanctions: {"sanctions", "Sanctioned", "Sanktionsliste", "Sanções", "Санкции", "PEP; sanctions", "PEP / Sanction",
+			"OFAC Non-SDN", "OFAC", "OFAC fine; OFAC"},
 		screening.AdverseMedia: {"Adverse media", "adverse_media", "ADVERSE-MEDIA", "AdverseMedia", "Negative news", "PEP; adverse media"},
 		screening.Own:          {"OFAC penalty", "", "fraud", "Pepper trader", "non-PEP", "PEP; fraud", "debtor, no sanctions"},
 	} {

@@ -110,7 +110,8 @@ func (r *fullRun) advance(ctx context.Context) error {
 		case len(p.queue)+len(p.skipped) == 0:
 			return r.finish(ctx, f)
 		case f.Stage() == Due && r.s.Now().UnixNano() >= f.StartsNs:
-			err = r.propose(ctx, &command.AdvanceRescreening{Start: true, Waiting: f.Waiting}, fullRescreeningEvent(r.caller, r.matcher, "started_automatically"))
+			e := fullRescreeningEvent(r.caller, r.matcher, "started_automatically")
+			err = r.propose(ctx, &command.AdvanceRescreening{Start: true, Waiting: f.Waiting}, e)
 		case f.Stage() == Running && len(p.queue) > 0 && f.OpenCases < int(f.MaxOpen):
 			if err = r.raise(ctx, p.queue[0].sessions); err == nil {
 				p.queue = p.queue[1:]
