@@ -36,11 +36,12 @@ func upload(t *testing.T, b *banktest.Bank, reference string, pictures ...bankte
 // sendForm stores and submits pictures as the console's form does.
 func sendForm(t *testing.T, b *banktest.Bank, s *session.Session, pictures ...banktest.Picture) *session.Session {
 	t.Helper()
-	var files []session.File
+	var form session.Handover
 	for _, p := range pictures {
-		files = append(files, session.File{Slot: p.Slot, Data: b.File(p)})
+		form.Files = append(form.Files, session.File{Slot: p.Slot, Data: b.File(p)})
+		form.Attended = form.Attended || p.Slot == state.SlotSelfie
 	}
-	require.NoError(t, b.Sessions.Complete(t.Context(), b.Operator, s.Id, session.Handover{Files: files}, nil), "sending the form")
+	require.NoError(t, b.Sessions.Complete(t.Context(), b.Operator, s.Id, form, nil), "sending the form")
 	b.Work(s)
 	return b.Get(b.Officer, s)
 }

@@ -139,7 +139,8 @@ func TestTellersPagesAreTheSameWithAFinding(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	// The pattern matches ids, keys, versions (which include the ids), times, durations and the trend of one.
-	incidental := regexp.MustCompile(`name="(key|seen)" value=".*?"|\w{26,}|…\w{8}|<time.*?</time>|(?s:Median time to result.*?</div>)|(?s:Availability.*?</li>)`)
+	incidental := regexp.MustCompile(`name="(key|seen)" value=".*?"|\w{26,}|…\w{8}|<time.*?</time>|` +
+		`(?s:Median time to result.*?</div>)|(?s:Availability.*?</li>)`)
 	var pages [2][]string
 	for i, listed := range []string{"Utopia Trading", "Viktor Kolobanov"} {
 		home := n.TestTenant(t, "specimens")
