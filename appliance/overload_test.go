@@ -1,8 +1,12 @@
 package appliance_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"io/fs"
 	"net/http"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -98,6 +102,61 @@ func TestFullQueue(t *testing.T) {
 	if got := appliancetest.Counts(n.Home.Leaves(t))["session.submit"]; got < accepted+1 {
 		t.Errorf("%d submissions in the log, %d were accepted", got, accepted+1)
 	}
+}
+
+func TestAdmittedVerificationIsFinished(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Queue = 1 }))
+	op := n.Home.Key(t, access.Operator)
+	p := appliancetest.Evidence(t)
+	form := appliancetest.VerificationFormOf(t, "customer 1", p.Document, p.Selfie)
+	const path, key = "/v1/verifications?wait=0s", "Idempotency-Key: visit-1"
+	n.Serving(t)
+	n.Appliance().Jobs().Pause()
+	defer n.Appliance().Jobs().Resume()
+
+	rest, send := io.Pipe()
+	slow, cut := op.Request(t, "POST", path, form, key), len(form.Bytes)-2000
+	slow.Body = io.NopCloser(io.MultiReader(bytes.NewReader(form.Bytes[:cut]), rest))
+	var wait sync.WaitGroup
+	wait.Go(func() {
+		if a, err := op.Send(slow); assert.NoError(t, err) {
+			assert.Equal(t, http.StatusAccepted, a.Status, "the admitted request: %s", a.Body)
+		}
+	})
+	testwait.For(t, "the session", func() bool { return bytes.Contains(op.Do(t, "GET", "/v1/sessions", nil).Body, []byte("ses_")) })
+	op.Do(t, "POST", path, form).Want(t, http.StatusAccepted)
+	op.Do(t, "POST", path, form, "Idempotency-Key: visit-2").Refused(t, "overloaded")
+	op.Do(t, "POST", path, form, key).Refused(t, "overloaded") // it repeats one that is not accepted yet
+	_, err := send.Write(form.Bytes[cut:])
+	require.NoError(t, err, "sending the rest")
+	require.NoError(t, send.Close(), "ending the body")
+	wait.Wait()
+	op.Do(t, "POST", path, form, key).Want(t, http.StatusAccepted)
+}
+
+func TestRepeatedAndRefusedUploadsLeaveNoFile(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	c := appliancetest.StartCluster(t)
+	op := c.Nodes[0].Home.Key(t, access.Operator)
+	p := appliancetest.Evidence(t)
+	id := op.Create(t)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	op.Put(t, id, "document_front", p.Document, "Digest: sha-256="+strings.Repeat("A", 43)+"=").Refused(t, "digest-mismatch")
+
+	names := map[string]bool{}
+	for _, n := range c.Nodes {
+		require.NoError(t, filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(path string, d fs.DirEntry, err error) error {
+			if err == nil && !d.IsDir() && len(d.Name()) > 50 && !strings.Contains(path, "blobs/tmp") {
+				names[d.Name()] = true
+			}
+			return nil // a copy may be arriving
+		}))
+	}
+	assert.Len(t, names, 1, "the blobs on all nodes")
 }
 
 func TestRate(t *testing.T) {

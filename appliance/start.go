@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/walk"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/health"
@@ -55,6 +56,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		Peers:          &peerClient{n, peer.Blob},
 		Log:            n.Log,
 		WalkReferenced: n.forEachBlob,
+		IsReferenced:   func(name string) bool { return records.IsReferenced(n.state, name) },
 		CopyTargets:    n.copyTargets,
 		Stop:           n.fail,
 		Repaired:       n.recordBlobRepaired,

@@ -103,6 +103,7 @@ func (n *Node) openKYC() error {
 	})
 	evidenceBytes, _ := records.MemoryLimits(packs.TotalMemory())
 	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes), Walks: n.walks}
+	n.records.HasSpace = n.hasSpace
 	n.screening = screening.New(screening.Config{
 		Backend:  n.backend,
 		Blobs:    n.blobs,

@@ -690,7 +690,7 @@ paths:
       tags: [customers]
       summary: Attach a recording, or a file of due diligence
       description: |
-        The body is a recording (MP4, MOV or WebM) of at most 1 GiB, before or after the decision. Reviewers and compliance can also send
+        The body is a recording (MP4, MOV, WebM or Matroska) of at most 1 GiB, before or after the decision. Reviewers and compliance can also send
         a PDF or a picture of at most 100 MiB, if the session is decided, in review, or a monitoring record. The file is never decoded. It is
         kept, backed up, exported and erased like the session's pictures. A session takes 100 files, with 4 GiB of recordings. If a request is repeated with its
         `Idempotency-Key` after the file was removed, the answer is 404.

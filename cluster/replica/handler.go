@@ -18,6 +18,7 @@ import (
 //	GET, HEAD /blobs/{name}  returns the stored bytes: 200, 404
 //	PUT /blobs/{name}        stores a blob; needs Content-Length: 204 once durable
 //	POST /blobs/have         takes up to 1,000 names, one per line: 200 and those stored here
+//	POST /blobs/discard      takes as many, and removes those that the state does not reference: 204
 //
 // It is for HTTP/1.1 and sets the connection's deadlines itself. It serves 64 reads and 16 writes at a time;
 // a request that waits longer than 2 s gets 503. A full disk is 507.
@@ -27,6 +28,7 @@ func (r *Replica) Handler() http.Handler {
 	m.Handle("GET /blobs/{name}", r.limitConcurrency(reading, r.handleGet))
 	m.Handle("PUT /blobs/{name}", r.limitConcurrency(writing, r.handlePut))
 	m.Handle("POST /blobs/have", r.limitConcurrency(reading, r.handleHave))
+	m.Handle("POST /blobs/discard", r.limitConcurrency(writing, r.handleDiscard))
 	return m
 }
 

@@ -38,7 +38,7 @@ func (r *Replica) PutParts(ctx context.Context, p Parts, body io.Reader) ([]blob
 		p.Copied()
 	}
 	if err != nil {
-		return nil, errors.Join(err, r.Discard(refs...))
+		return nil, errors.Join(err, r.Discard(Names(refs)...))
 	}
 	return refs, nil
 }

@@ -21,7 +21,7 @@ func (r *Replica) Put(ctx context.Context, key blob.Key, h blob.Header, body io.
 		return blob.Ref{}, err
 	}
 	if err := r.copyToOthers(ctx, ref); err != nil {
-		return blob.Ref{}, errors.Join(err, r.Discard(ref))
+		return blob.Ref{}, errors.Join(err, r.Discard(ref.Name))
 	}
 	return ref, nil
 }
@@ -36,17 +36,6 @@ func (r *Replica) copyToOthers(ctx context.Context, ref blob.Ref) error {
 		return err
 	}
 	killpoint.At(killpoint.BlobCopied)
-	return nil
-}
-
-// Discard removes blobs of this node that no command will name. It returns only a blob.ErrSync, because the sweep collects
-// whatever else stays.
-func (r *Replica) Discard(refs ...blob.Ref) error {
-	for _, ref := range refs {
-		if err := r.config.Blobs.Remove(ref.Name); errors.Is(err, blob.ErrSync) {
-			return err
-		}
-	}
 	return nil
 }
 

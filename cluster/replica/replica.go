@@ -43,6 +43,8 @@ type Config struct {
 	// may take long, so no lock may be held. The state must be current: a lagging state references blobs that other
 	// nodes have deleted, which would count as lost. A node that is catching up must return an error instead.
 	WalkReferenced func(ctx context.Context, do func(name string) error) error
+	// IsReferenced reports whether the state references a blob, which another node then cannot discard. If it is nil, none can be.
+	IsReferenced func(name string) bool
 	// CopyTargets returns the other nodes on which Put may store a blob, and how many of them must have it. If it is nil, any
 	// one of Peers will do.
 	CopyTargets func() (nodes []string, copies int)
@@ -146,6 +148,9 @@ func New(c Config) *Replica {
 		c.RunCopy = func(ctx context.Context, _ int, do func(context.Context, Worker) error) error {
 			return do(ctx, unpaced{})
 		}
+	}
+	if c.IsReferenced == nil {
+		c.IsReferenced = func(string) bool { return true }
 	}
 	if c.IsServing == nil {
 		c.IsServing = func() bool { return false }

@@ -31,9 +31,24 @@ gpu:
   pack: {}
   runtimeClassName: ""
 
+# The service for the API and the console.
 service:
   type: ClusterIP
   annotations: {}
+  # Local keeps the clients' addresses, on which the limits for signing in depend. It has no effect on ClusterIP.
+  externalTrafficPolicy: Local
+  # The networks that may reach a LoadBalancer, such as [10.0.0.0/8]. Empty means all.
+  loadBalancerSourceRanges: []
+
+# With a type, a second service has only the capture page, and the first one no longer does. It needs settings.capture.
+captureService:
+  type: ""
+  annotations: {}
+  externalTrafficPolicy: Local
+  loadBalancerSourceRanges: []
+
+# The zones of the pods 0, 1 and 2, in place of settings.zone. They only name where the pods run; topologyKey spreads them.
+zones: []
 
 # No two nodes share a value of this label.
 topologyKey: kubernetes.io/hostname

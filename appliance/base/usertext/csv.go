@@ -14,7 +14,7 @@ const (
 )
 
 // CSVWriter writes RFC 4180 files in which a spreadsheet finds no formula, at whichever separator it splits the lines.
-// A negative number therefore becomes text too.
+// A negative number therefore becomes text too. No cell keeps a character that reverses the direction of text.
 type CSVWriter struct {
 	w         *bufio.Writer
 	separator string
@@ -29,6 +29,7 @@ func NewCSVWriter(w io.Writer, separator rune) CSVWriter {
 func (w CSVWriter) Write(cells []string) error {
 	row := make([]string, len(cells))
 	for i, cell := range cells {
+		cell = WithoutOverrides(cell) // first, because one may stand before a formula
 		row[i] = escapeFormulas(cell)
 		if strings.ContainsAny(cell, separators+`"`) || strings.HasPrefix(cell, " ") {
 			row[i] = `"` + strings.ReplaceAll(row[i], `"`, `""`) + `"`

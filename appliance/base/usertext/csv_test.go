@@ -49,3 +49,10 @@ func FuzzCSVHasNoFormulaAtAnySeparator(f *testing.F) {
 		}
 	})
 }
+
+func TestNoCellReversesText(t *testing.T) {
+	assert.Equal(t, "ab,'=1\r\n", csvLine(t, ',', "a\u202eb\u2067", "\u202d=1"), "overrides and isolates")
+	for _, name := range []string{"محمد\u200f علي", "שָׂרָה לוי", "علی\u200cرضا"} {
+		assert.Equal(t, name+"\r\n", csvLine(t, ',', name), "an honest name")
+	}
+}

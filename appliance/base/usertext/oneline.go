@@ -23,6 +23,21 @@ func OneLine(s string) string {
 	}, s)
 }
 
+// WithoutOverrides drops the characters that override or isolate the direction of writing, with which a name can reverse the
+// text after it. Arabic and Hebrew letters have their own direction, and keep their joiners and direction marks.
+func WithoutOverrides(s string) string {
+	return strings.Map(func(r rune) rune {
+		if isOverride(r) {
+			return -1
+		}
+		return r
+	}, s)
+}
+
+func isOverride(r rune) bool {
+	return (r >= '\u202a' && r <= '\u202e') || (r >= '\u2066' && r <= '\u2069')
+}
+
 func isForbidden(r rune) bool {
-	return unicode.IsControl(r) || r >= '\u2028' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069'
+	return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' || isOverride(r)
 }

@@ -8,10 +8,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -70,6 +70,7 @@ type File struct {
 	Totals    []int          // lines that were skipped because they sum up other rows
 	Bad       []BadRow       // with Options.History, all rows that were left out, by line
 	Groups    []table.Column // those of Options.GroupBy
+	Warnings  []string       // signs that the references are not those of the bank's sessions
 }
 
 // Options says how a file of customers is read.
@@ -116,6 +117,9 @@ type customerReader struct {
 	now     time.Time
 	likely  []string // the row of a workbook that looks most like a header
 
+	numbers       numberSigns
+	checkRowCount func() error
+
 	earlier                string            // the current row's EarlierReference
 	outcome                BadRow            // the line and the outcome of the row that was last read
 	bad                    map[int]BadRow    // by line, without the problem
@@ -149,8 +153,10 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 		usual = historyField
 	}
 	o.Survey = cmp.Or(o.Survey, &Survey{})
+	countOnce := sync.OnceValue(func() error { return checkRowCount(ctx, name, content, o, now) })
+	areNumbersMeant := false
 	for order, numbered := "", map[string]bool{}; ; {
-		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}}
+		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}, Refusals: map[string]string{}}
 		own := &party.Reader{
 			Reading:   party.Reading{Encoding: encoding, File: name, KeepAll: o.History},
 			Mapping:   &table.Mapping{},
@@ -159,6 +165,8 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 		}
 		r := &customerReader{Options: o, own: own, fieldOf: o.Mapping.Over(usual), first: map[string]int{}, now: now}
 		r.bad, r.numbered = map[int]BadRow{}, numbered
+		r.checkRowCount = countOnce
+		r.numbers.areMeant = areNumbersMeant
 		r.prefixes = cleanPrefixes(o.Meanings.Paths)
 		r.innerRoots, r.outerRoots = map[string]int{}, map[string]int{}
 		err := read(r, ctx, f)
@@ -179,6 +187,8 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 			return nil, &table.Error{File: name, Err: table.Errorf("the file has a header, but no customers")}
 		case own.Dates.Guessed != "" && own.Dates.Order == party.MonthFirst:
 			order = party.MonthFirst
+		case r.numbers.hasRefused && r.numbers.hasFraction:
+			areNumbersMeant = true
 		case r.findNumbered(): // the file is read again
 		case o.History:
 			return r.withoutBadRows()
@@ -186,7 +196,7 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 			if err := cmp.Or(own.CheckDateOrder(), own.Check(now)); err != nil {
 				return nil, err
 			}
-			return &File{Customers: r.all, Columns: r.columns, Totals: r.totals}, nil
+			return &File{Customers: r.all, Columns: r.columns, Totals: r.totals, Warnings: r.numbers.warnings()}, nil
 		}
 	}
 }
@@ -435,8 +445,10 @@ func (r *customerReader) cell(field string) string {
 }
 
 func (r *customerReader) addCustomer(line int, cells []string) error {
-	if len(r.all) == MaxCustomers {
-		return fmt.Errorf("%w: it has more than %d customers; split it", table.ErrTooLarge, MaxCustomers)
+	if len(r.all)+r.own.Found >= countFrom {
+		if err := r.checkRowCount(); err != nil {
+			return err
+		}
 	}
 	clear(r.cells)
 	copy(r.cells, cells)
@@ -457,6 +469,7 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 		c.Surname = strings.Clone(r.cell("surname"))
 	}
 	r.addOtherNames(&c)
+	r.noteRefusals()
 	for i, field := range r.fields {
 		if field == "nationalities" {
 			r.cells[i] = r.keepKnownCountries(&c, r.cells[i])
@@ -539,6 +552,8 @@ func (r *customerReader) checkUnique(c *Customer) {
 func (r *customerReader) inspect(c *Customer) {
 	if damage := r.own.NumberDamage(c.Reference); damage != "" {
 		r.own.Report("the reference %.40q %s", c.Reference, damage)
+	} else {
+		r.checkReference(c)
 	}
 	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, party.IsUnloggable) {
 		r.own.Report("the reference %.40q must have at most %d characters, on one line", c.Reference, maxReference)

@@ -165,7 +165,7 @@ func (r *customerReader) withoutBadRows() (*File, error) {
 	if r.own.Found > before {
 		return nil, r.own.Findings[before]
 	}
-	f := &File{Columns: r.columns, Totals: r.totals}
+	f := &File{Columns: r.columns, Totals: r.totals, Warnings: r.numbers.warnings()}
 	for _, i := range r.groups {
 		f.Groups = append(f.Groups, r.columns[i])
 	}

@@ -12,7 +12,8 @@ import (
 // standingField returns the field that a header names, if it is one of party.IsStandingField.
 func standingField(key string) string {
 	switch key {
-	case "status", "accountstatus", "customerstatus", "clientstatus", "kontostatus", "kundenstatus", "statutducompte", "statutclient", "estadodelacuenta":
+	case "status", "accountstatus", "customerstatus", "clientstatus", "kontostatus", "kundenstatus", "statutducompte", "statutclient", "estadodelacuenta",
+		"kycstatus", "onboardingstatus", "applicationstatus", "verificationstatus":
 		return "status"
 	case "closed", "closedon", "closedat", "closeddate", "closedate", "closingdate", "closuredate", "dateclosed", "accountclosed", "accountclosedon",
 		"relationshipended", "geschlossenam", "aufgelostam", "datedecloture", "fechadebaja", "fechadecierre":

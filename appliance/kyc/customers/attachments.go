@@ -47,6 +47,8 @@ type AttachmentInfo struct {
 	IdempotencyKey string `json:"-"`
 	// IsOfForm means that the key identifies the request only together with the file, because the Back button shows a form again.
 	IsOfForm bool `json:"-"`
+	// DeclaredBytes is the least that the file has according to its request, or not positive if that is unknown.
+	DeclaredBytes int64 `json:"-"`
 }
 
 // IsRecording reports whether the attachment is a video.
@@ -118,7 +120,10 @@ func (s *Service) admitAttachment(c access.Caller, row *command.Session, file *a
 	if len(state.Attachments(row)) >= state.MaxAttachments {
 		return proposal.Refusal(state.TooManyAttachments)
 	}
-	switch err = file.begin(); {
+	if err = file.begin(); err == nil {
+		err = s.checkDeclaredSize(file)
+	}
+	switch {
 	case err != nil:
 	case file.isRecording: // the customer was there, so it tells them nothing
 		return s.checkRecordingFits(row)

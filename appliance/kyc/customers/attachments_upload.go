@@ -69,7 +69,7 @@ func (u *attachmentUpload) begin() error {
 		if bytes.HasPrefix(head, []byte("--")) { // a multipart body
 			advice = "send the file itself, and no form"
 		}
-		return problem.New(problem.NotAPicture, "the file is empty, or neither a recording (MP4, MOV or WebM) nor in one of the formats %s",
+		return problem.New(problem.NotAPicture, "the file is empty, or neither a recording (MP4, MOV, WebM or Matroska) nor in one of the formats %s",
 			format.Names()).WithField("file").WithAdvice(advice)
 	}
 	u.isRecording = true
@@ -81,6 +81,21 @@ func (u *attachmentUpload) limit() int64 {
 		return state.MaxRecordingBytes
 	}
 	return MaxAttachmentBytes
+}
+
+func (u *attachmentUpload) tooLargeError() error {
+	return problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", u.limit()))
+}
+
+// checkDeclaredSize refuses a file whose announced size cannot fit, before it fills the disk.
+func (s *Service) checkDeclaredSize(file *attachmentUpload) error {
+	switch size := file.info.DeclaredBytes; {
+	case size > file.limit():
+		return file.tooLargeError()
+	case size > 0 && s.store.HasSpace != nil && !s.store.HasSpace(uint64(size)):
+		return records.BlobProblem(blob.ErrFull, "the attachment")
+	}
+	return nil
 }
 
 // idempotency identifies the request by what has been read so far. It is nil without a key.
@@ -137,12 +152,13 @@ func (s *Service) storeAttachment(ctx context.Context, c access.Caller, row *com
 	e := &command.Evidence{Id: s.store.NewID(id.Evidence), Class: file.class, AddedNs: s.store.Now().UnixNano(), By: &command.Actor{Id: c.Client}}
 	refs, err := s.putAttachment(ctx, u, row, e, file)
 	if errors.Is(err, blob.ErrTooLarge) {
-		return "", problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", file.limit()))
+		return "", file.tooLargeError()
 	}
 	if err != nil {
 		return "", records.BlobProblem(err, "the attachment")
 	}
 
+	names := replica.Names(refs)
 	p := &command.Attach{Session: row.Id, Evidence: e}
 	e.Blob = refs[0].Name
 	e.Stored, e.Size = refs[0].Stored, refs[0].Size
@@ -157,13 +173,13 @@ func (s *Service) storeAttachment(ctx context.Context, c access.Caller, row *com
 	idem, err1 := file.idempotency()
 	about, err2 := records.SealJSON(u, attachmentPlace(e.Id), file.info)
 	if err := errors.Join(err1, err2, records.CommitToFile(added, u, c.Tenant, file.content.Sum(nil))); err != nil {
-		return "", errors.Join(err, s.store.Copies.Discard(refs...))
+		return "", s.store.Discard(err, names...)
 	}
 	e.About = about
 
 	answer, err := s.store.Propose(ctx, c, command.Type_ATTACH, p, idem, added)
-	if _, isRefused := errors.AsType[proposal.RefusalError](err); isRefused || (err == nil && answer.Id != e.Id) { // or a repetition came first
-		err = errors.Join(err, s.store.Copies.Discard(refs...))
+	if !records.IsUndecided(answer, err) {
+		err = s.store.Discard(err, names...)
 	}
 	return answer.GetId(), err
 }

@@ -15,7 +15,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// recordingType returns the media type of a file that begins like MP4, MOV or WebM, or "". Nothing else of it is ever parsed.
+// recordingType returns the media type of a file that begins like MP4, MOV, WebM or Matroska, or "". Nothing else of it is ever parsed.
 func recordingType(head []byte) string {
 	const boxHeader = 8
 	if len(head) < boxHeader+4 {
@@ -26,6 +26,9 @@ func recordingType(head []byte) string {
 	case bytes.HasPrefix(head, []byte{0x1a, 0x45, 0xdf, 0xa3}): // EBML, whose header names the type of the document
 		if bytes.Contains(head[:min(len(head), 64)], []byte("webm")) {
 			return "video/webm"
+		}
+		if bytes.Contains(head[:min(len(head), 64)], []byte("matroska")) { // Chrome writes it for H.264, even if asked for WebM
+			return "video/x-matroska"
 		}
 	case box == "ftyp" && brand == "qt  ", isQuickTimeBox(box, head[0]):
 		return "video/quicktime"

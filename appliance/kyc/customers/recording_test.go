@@ -74,7 +74,7 @@ func TestRefusedRecordingLeavesNothing(t *testing.T) {
 	}
 	before := countBlobs(t, b)
 	assert.ErrorIs(t, attach(b, s.Id, bytes.NewReader(file), iotest.ErrReader(io.ErrUnexpectedEOF)), io.ErrUnexpectedEOF, "a body that breaks off")
-	assert.ErrorContains(t, attach(b, s.Id, strings.NewReader("RIFF....AVI LIST")), "MP4, MOV or WebM", "another container")
+	assert.ErrorContains(t, attach(b, s.Id, strings.NewReader("RIFF....AVI LIST")), "MP4, MOV, WebM or Matroska", "another container")
 	assert.ErrorContains(t, attach(b, s.Id, strings.NewReader("%PDF-1.7")), "only recordings", "an operator's PDF")
 	assert.Equal(t, before, countBlobs(t, b), "blobs after these")
 
@@ -128,4 +128,24 @@ func TestRecordingsCanHaveTheirOwnRetention(t *testing.T) {
 			assert.Len(t, b.Cluster.Session(held.Id).Evidence, 4, "evidence under a hold")
 		})
 	}
+}
+
+func TestDeclaredSizeThatCannotFitIsRefusedAtOnce(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.Cluster.Store.HasSpace = func(bytes uint64) bool { return bytes < 300<<20 }
+	for size, want := range map[int64]string{600 << 20: "disk", state.MaxRecordingBytes + 1: "too large"} {
+		file := io.MultiReader(bytes.NewReader(banktest.Recording(8192)), iotest.ErrReader(io.ErrNoProgress))
+		_, err := b.Subjects.Attach(t.Context(), b.Operator, s.Id, customers.AttachmentInfo{Name: "call", DeclaredBytes: size}, file)
+		assert.ErrorContains(t, err, want, "%d bytes", size)
+	}
+}
+
+func TestMatroskaKeepsItsType(t *testing.T) {
+	b := banktest.New(t)
+	s, file := b.Onboard("K-1", emeka), "\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x88matroska"
+	a, err := b.Subjects.Attach(t.Context(), b.Operator, s.Id, customers.AttachmentInfo{Name: "call"}, strings.NewReader(file))
+	require.NoError(t, err, "attaching")
+	assert.Equal(t, "video/x-matroska", a.Class, "the type")
+	assert.Equal(t, file, b.DataCopy(s)[s.Id+"/attachment-1.mkv"], "the recording in the data copy")
 }

@@ -13,7 +13,7 @@ func FuzzRecordingType(f *testing.F) {
 		"\x00\x00\x00\x14ftypqt  ":                                 "video/quicktime",
 		"\x00\x00\x00\x08wide\x00\x01\x02\x03mdat":                 "video/quicktime",
 		"\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x84webm":     "video/webm",
-		"\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x88matroska": "",
+		"\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x88matroska": "video/x-matroska",
 		"\x00\x00\x00\x1cftypM4A ":                                 "",
 		"the moov is on":                                           "",
 		"":                                                         "",
@@ -22,6 +22,6 @@ func FuzzRecordingType(f *testing.F) {
 		f.Add([]byte(head))
 	}
 	f.Fuzz(func(t *testing.T, head []byte) {
-		assert.Contains(t, []string{"", "video/mp4", "video/quicktime", "video/webm"}, recordingType(head), "the type")
+		assert.Contains(t, []string{"", "video/mp4", "video/quicktime", "video/webm", "video/x-matroska"}, recordingType(head), "the type")
 	})
 }

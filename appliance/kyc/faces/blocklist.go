@@ -94,6 +94,9 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	}
 	person := &command.Subject{Id: row.Subject, Tenant: c.Tenant, Key: wrapped, CreatedNs: row.CreatedNs}
 	a, err := s.store.Propose(ctx, c, command.Type_BLOCK, &command.Block{Blocked: row, Subject: person, Template: template}, idem, events...)
+	if !records.IsUndecided(a, err) {
+		err = s.store.Discard(err, row.Picture.GetBlob())
+	}
 	if records.ShouldRetry(ctx, err) || records.IsModelsChanged(err) && ctx.Err() == nil {
 		return s.Block(ctx, c, p, reason, idem)
 	}
@@ -117,8 +120,7 @@ func (s *Service) CheckFace(ctx context.Context, c access.Caller, session string
 	return err
 }
 
-// storePicture encrypts an entry's picture with the entry's own key. If the entry is then refused, the sweep collects the
-// blob, whose key was never stored.
+// storePicture encrypts an entry's picture with the entry's own key.
 func (s *Service) storePicture(ctx context.Context, u *keys.Subject, row *command.Blocked, picture []byte) error {
 	kind, _ := format.Detect(picture) // it has just been decoded
 	e := &command.Evidence{Id: s.store.NewID(id.Evidence), Slot: state.SlotSelfie, Class: kind.MediaType(), AddedNs: row.CreatedNs}

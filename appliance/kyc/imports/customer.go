@@ -57,6 +57,8 @@ type attempt struct {
 	hasPictures, areExpired bool
 	warning                 string // a problem that leaves nothing out, and is not stored
 	out                     api.ImportedCustomer
+
+	isUndecided bool // its command may still be applied
 }
 
 // Import puts one customer on file or, in a dry run, says what that would do. A row that is refused is no error.

@@ -26,7 +26,7 @@ import (
 const maxSimilar = 10
 
 // enrol stores a row, with its pictures, alerts and case, in one command.
-func (a *attempt) enrol(ctx context.Context) error {
+func (a *attempt) enrol(ctx context.Context) (err error) {
 	first := proposal.Event(a.caller, audit.MonitoringImportRow, "session", "")
 	first.Reason, first.Facts = a.out.Result, map[string]string{"import": a.of.Id}
 	p, u, alerts, err := a.newCommand(ctx, first)
@@ -40,6 +40,11 @@ func (a *attempt) enrol(ctx context.Context) error {
 	}
 
 	events := append([]*command.Event{first}, alerts...)
+	defer func() {
+		if !a.isUndecided {
+			err = a.store.Discard(err, records.BlobsOf(p.Evidence...)...)
+		}
+	}()
 	var added []*command.Event
 	if a.hasPictures && len(a.pictures.files) > 0 {
 		if added, err = a.storePictures(ctx, u, p); err != nil {
@@ -103,7 +108,7 @@ func (a *attempt) hasJobs() bool {
 	return has
 }
 
-// storePictures encrypts the pictures and the template, and adds them to p. If p is then refused, the sweep collects the blobs.
+// storePictures encrypts the pictures and the template, and adds them to p.
 func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command.ImportCustomer) (events []*command.Event, err error) {
 	if err := a.CheckQuota(a.caller.Tenant); err != nil {
 		return nil, err
@@ -118,6 +123,7 @@ func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command
 			return nil, records.BlobProblem(err, slot)
 		}
 		e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+		p.Evidence = append(p.Evidence, e)
 		if e.Request, err = a.pictureIndex(record.Id, slot); err != nil {
 			return nil, err
 		}
@@ -125,7 +131,7 @@ func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command
 		if err != nil {
 			return nil, err
 		}
-		p.Evidence, events = append(p.Evidence, e), append(events, added)
+		events = append(events, added)
 	}
 	if probe == nil {
 		return events, nil
@@ -165,6 +171,7 @@ func (a *attempt) commit(ctx context.Context, p *command.ImportCustomer, events 
 		}
 	}
 	answer, err := a.store.Propose(ctx, a.caller, command.Type_IMPORT_CUSTOMER, p, nil, events...)
+	a.isUndecided = records.IsUndecided(answer, err)
 	if err != nil {
 		return err
 	}

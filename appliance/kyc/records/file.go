@@ -109,8 +109,11 @@ func (f *File) Close() error {
 // FileEnding returns the ending of a file with a media type, without the dot.
 func FileEnding(mediaType string) string {
 	_, kind, _ := strings.Cut(mediaType, "/")
-	if kind == "quicktime" {
+	switch kind {
+	case "quicktime":
 		return "mov"
+	case "x-matroska":
+		return "mkv"
 	}
 	return cmp.Or(kind, "bin")
 }

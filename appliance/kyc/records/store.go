@@ -40,6 +40,8 @@ type Store struct {
 	Memory *semaphore.Weighted
 	// Walks runs the long walks over customers.
 	Walks *walk.Scheduler
+	// HasSpace, if not nil, reports whether the disk has room for that many more bytes of evidence.
+	HasSpace func(bytes uint64) bool
 
 	opened map[[2]string]openedSubject // by tenant and subject; nil except after ForOnePerson
 }
@@ -61,7 +63,7 @@ func (s *Store) ForOnePerson() *Store {
 type ReplicatedBlobs interface {
 	Put(ctx context.Context, key blob.Key, h blob.Header, r io.Reader, limit int64) (blob.Ref, error)
 	PutParts(ctx context.Context, p replica.Parts, r io.Reader) ([]blob.Ref, error)
-	Discard(refs ...blob.Ref) error
+	Discard(names ...string) error
 	Open(ctx context.Context, key blob.Key, h blob.Header, name string) (*replica.Reader, error)
 }
 

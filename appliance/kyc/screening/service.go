@@ -28,6 +28,7 @@ import (
 // ReplicatedBlobs stores and reads replicated blobs.
 type ReplicatedBlobs interface {
 	Put(ctx context.Context, key blob.Key, h blob.Header, r io.Reader, limit int64) (blob.Ref, error)
+	Discard(names ...string) error
 	Open(ctx context.Context, key blob.Key, h blob.Header, name string) (*replica.Reader, error)
 }
 

@@ -137,7 +137,7 @@ func (u *Upload) Drop() {
 		unused = slices.Concat(unused, u.version.Files)
 	}
 	for _, f := range unused {
-		if err := u.s.Blobs.Remove(f.Blob); err != nil && !errors.Is(err, blob.ErrNotFound) {
+		if err := u.s.Copies.Discard(f.Blob); err != nil {
 			u.s.Log.Warn("an unused file of a list could not be removed yet", "error", err)
 		}
 	}

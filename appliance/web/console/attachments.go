@@ -57,6 +57,9 @@ func (v *requestContext) addAttachment() error {
 	}
 }
 
+// maxFormRest is more than the form of an attachment has beside its file.
+const maxFormRest = 1 << 20
+
 func (v *requestContext) attach(file io.Reader) error {
 	_, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), customers.AttachmentInfo{
 		Name:           v.typed("title"),
@@ -64,6 +67,7 @@ func (v *requestContext) attach(file io.Reader) error {
 		Disclose:       v.typed("disclose") != "",
 		IdempotencyKey: cmp.Or(v.typed("key"), rand.Text()),
 		IsOfForm:       true,
+		DeclaredBytes:  v.r.ContentLength - maxFormRest,
 	}, file)
 	if p, isProblem := errors.AsType[*problem.Problem](err); isProblem && p.Kind.Status() < http.StatusInternalServerError {
 		isAboutFile := slices.Contains([]problem.Kind{problem.BadMediaType, problem.TooLarge, problem.NotAPicture}, p.Kind)

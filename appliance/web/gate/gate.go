@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -14,7 +13,6 @@ import (
 	"regexp"
 	"runtime/debug"
 	"strings"
-	"sync"
 	"time"
 
 	"gatehouse/appliance/account/idp"
@@ -26,7 +24,6 @@ import (
 	"gatehouse/appliance/web/console"
 	"gatehouse/appliance/web/rest"
 	"gatehouse/engine/onnx"
-	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
@@ -142,9 +139,12 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"client", c.Client, "ms", took.Milliseconds(), "bytes", out.bytes)
 	}()
 	control := http.NewResponseController(out)
-	drain := sync.OnceFunc(func() { drainBody(control, r, c.Client != "", out.code) })
-	if console.OwnsPath(r.URL.Path) { // a page is larger than the response's buffer, so it would be sent before the drain
-		out.beforeError = drain
+	r, body := watchBody(out, r)
+	out.beforeError = func() {
+		if console.OwnsPath(r.URL.Path) { // a page is larger than the response's buffer, so it would be sent before the drain
+			body.drainBefore(c.Client != "")
+		}
+		body.announce()
 	}
 	err := errors.Join(control.SetReadDeadline(start.Add(anonymousTimeout)), control.SetWriteDeadline(start.Add(stallTimeout)))
 	if err == nil {
@@ -155,32 +155,8 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.writeError(out, r, c, err)
 	}
 	if out.code >= http.StatusBadRequest {
-		drain()
+		body.drain(c.Client != "")
 	}
-}
-
-// maxAnonymousDrain is how much of a refused body is read from an unauthenticated client. It is twice the two
-// pictures of a verification as phones save them (12 megapixels, about 4 MB each).
-const maxAnonymousDrain = 16 << 20
-
-// drainBody reads and discards the rest of a refused request's body. Otherwise the HTTP/2 stream would be
-// reset during the upload, and curl before 8, httpx and Java's client would lose the response. The response is
-// sent only after drainBody returns, because Go's client stops sending once it has one and waits for the end
-// of the stream. A client that waits for 100 Continue sends no body.
-func drainBody(control *http.ResponseController, r *http.Request, known bool, status int) {
-	// Over HTTP/1, closing spares the upload. But a conflict is an everyday answer, such as for a customer who cannot be
-	// re-authenticated, and a client that reads only once it has sent everything must get it.
-	if r.ProtoMajor < 2 && status != http.StatusConflict || r.Header.Get("Expect") != "" || control.SetReadDeadline(time.Now().Add(bodyTimeout)) != nil {
-		return
-	}
-	most := int64(maxAnonymousDrain)
-	if known {
-		most = 3*int64(picture.DefaultLimits().Bytes) + rest.FormOverhead
-	}
-	if r.ContentLength > most { // the stream would be reset all the same
-		return
-	}
-	_, _ = io.CopyN(io.Discard, r.Body, most) // the response is written however this ends
 }
 
 func logLevel(code int) slog.Level {

@@ -43,7 +43,9 @@ func (h *StartupHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte("ok\n")) // a write fails only if the client has disconnected
 		return
 	}
-	defer drainBody(http.NewResponseController(w), r, false, http.StatusServiceUnavailable)
+	r, body := watchBody(w, r)
+	body.announce()
+	defer body.drain(false)
 	p := problem.New(problem.Unavailable, "the node is starting, and has not caught up with its cluster yet")
 	p.Next = "use another node, or try again shortly"
 	if missing := h.unreachablePeers(); missing != "" {

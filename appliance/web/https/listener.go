@@ -108,6 +108,7 @@ type limitConn struct {
 	listener *limitListener
 	address  netip.Addr
 	used     atomic.Int64 // in nanoseconds since 1970
+	isBroken atomic.Bool  // a write has failed
 }
 
 func (c *limitConn) touch() { c.used.Store(time.Now().UnixNano()) }
@@ -120,9 +121,18 @@ func (c *limitConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// Write sends nothing more after a failure. TLS has counted the lost record, so the client would take the next one, which is the
+// alert at the close, for a forgery, and report "bad record MAC".
 func (c *limitConn) Write(p []byte) (int, error) {
+	if c.isBroken.Load() {
+		return 0, net.ErrClosed
+	}
 	c.touch()
-	return c.Conn.Write(p)
+	n, err := c.Conn.Write(p)
+	if err != nil {
+		c.isBroken.Store(true)
+	}
+	return n, err
 }
 
 func (c *limitConn) Close() error {

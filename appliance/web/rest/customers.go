@@ -175,6 +175,7 @@ func (s *Server) addAttachment(r *request, id string, p api.AddAttachmentParams)
 	}
 	info := customers.AttachmentInfo{Name: name, Internal: opt.Value(p.Internal), Disclose: p.Internal != nil && !*p.Internal}
 	info.IdempotencyKey = opt.Value(r.key)
+	info.DeclaredBytes = r.ContentLength
 	return attachmentResult(s.Subjects.Attach(r.ctx, r.who, id, info, r.Body))
 }
 

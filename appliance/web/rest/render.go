@@ -52,6 +52,7 @@ func WriteProblem(w http.ResponseWriter, request string, err error) {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="gatehouse"`)
 	}
 	w.Header().Set("Content-Type", "application/problem+json")
+	w.Header().Set("Content-Length", strconv.Itoa(len(b)+1)) // so that it is complete while the node still drains the request
 	w.WriteHeader(doc.Status)
 	_, _ = w.Write(append(b, '\n'))
 }

@@ -80,16 +80,20 @@ func (s *Server) resumeSubmission(r *request, id string) error {
 	if err != nil || found.Attempt > 0 {
 		return err
 	}
-	return s.submitOnce(r, id, nil)
+	return s.unlessSubmitted(r, id, func() error { return s.Sessions.SubmitAdmitted(r.ctx, r.who, id) })
 }
 
 // submitOnce submits the session. It does nothing if the session is already submitted.
 func (s *Server) submitOnce(r *request, id string, idem *proposal.Idempotency) error {
+	return s.unlessSubmitted(r, id, func() error { return s.Sessions.Submit(r.ctx, r.who, id, idem) })
+}
+
+func (s *Server) unlessSubmitted(r *request, id string, submit func() error) error {
 	found, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil || isSubmitted(found.State) {
 		return err
 	}
-	err = s.Sessions.Submit(r.ctx, r.who, id, idem)
+	err = submit()
 	if errors.Is(err, problem.New(problem.SessionClosed, "")) {
 		if found, unread := s.Sessions.Get(r.ctx, r.who, id); unread == nil && isSubmitted(found.State) {
 			return nil // a concurrent call has submitted it
@@ -125,7 +129,7 @@ func (s *Server) createFormSession(r *request, b []byte) (id string, repeated bo
 		return "", false, err
 	}
 	if again != nil {
-		return again.Id, true, nil
+		return again.Id, true, s.Sessions.Readmit(r.who, again.Id)
 	}
 	if err := s.Sessions.Admit(r.who, req.Batch); err != nil {
 		return "", false, err

@@ -40,6 +40,33 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- toYaml $config }}
 {{- end }}
 
+{{/* The configuration files: that of all nodes, and with zones one for each pod, which is named after it. */}}
+{{- define "gatehouse.files" -}}
+{{- $config := include "gatehouse.config" . -}}
+gatehouse.yaml: | {{- $config | nindent 2 }}
+{{- if and .Values.zones (or (ne (len .Values.zones) 3) (hasKey .Values.settings "zone")) }}
+  {{- fail "give zones three names, one for each pod, and remove settings.zone" }}
+{{- end }}
+{{- range $pod, $zone := .Values.zones }}
+{{ $.Release.Name }}-{{ $pod }}.yaml: | {{- $config | nindent 2 }}
+  zone: {{ quote $zone }}
+{{- end }}
+{{- end }}
+
+{{/* How a service is reached from outside. Kubernetes refuses these fields for the types that do not use them. */}}
+{{- define "gatehouse.exposure" -}}
+type: {{ .type }}
+{{- if ne .type "ClusterIP" }}
+externalTrafficPolicy: {{ .externalTrafficPolicy }}
+{{- end }}
+{{- if .loadBalancerSourceRanges }}
+{{- if ne .type "LoadBalancer" }}
+  {{- fail "loadBalancerSourceRanges restricts only a service of the type LoadBalancer" }}
+{{- end }}
+loadBalancerSourceRanges: {{ toJson .loadBalancerSourceRanges }}
+{{- end }}
+{{- end }}
+
 {{/* What the pods of the nodes and of an offline command have in common. */}}
 {{- define "gatehouse.pod" -}}
 automountServiceAccountToken: false

@@ -3,5 +3,4 @@ kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "gatehouse.labels" . | nindent 4 }}
-data:
-  gatehouse.yaml: | {{- include "gatehouse.config" . | nindent 4 }}
+data: {{- include "gatehouse.files" . | nindent 2 }}

@@ -20,7 +20,7 @@ spec:
     metadata:
       labels: {{- include "gatehouse.labels" . | nindent 8 }}
       annotations:
-        checksum/config: {{ include "gatehouse.config" . | sha256sum | quote }}
+        checksum/config: {{ include "gatehouse.files" . | sha256sum | quote }}
     spec:
       {{- include "gatehouse.pod" . | nindent 6 }}
       # As long as the systemd unit allows: a node saves its galleries when it stops.
@@ -33,6 +33,11 @@ spec:
                 matchLabels: {{- include "gatehouse.labels" . | nindent 18 }}
       containers:
         - {{- include "gatehouse.container" . | nindent 10 }}
+          {{- if .Values.zones }}
+          args: [run, --config, "/etc/gatehouse/$(POD_NAME).yaml"]
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          {{- end }}
           ports:
             - {name: https, containerPort: 8443}
             - {name: peer, containerPort: 8444}

@@ -18,7 +18,6 @@ import (
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/face"
 	"gatehouse/store/audit"
-	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
@@ -172,13 +171,8 @@ func (s *Service) commit(ctx context.Context, p *progress, frames []keptFrame) (
 	cmd.IsAttack = len(p.tries) > 0 && p.try().IsAttack()
 	mayBeStored := false
 	defer func() {
-		if mayBeStored {
-			return
-		}
-		for _, e := range cmd.Frames { // if this fails, the sweep collects them
-			if left := s.store.Blobs.Remove(e.Blob); errors.Is(left, blob.ErrSync) {
-				err = left
-			}
+		if !mayBeStored {
+			err = s.store.Discard(err, records.BlobsOf(cmd.Frames...)...)
 		}
 	}()
 	for _, f := range frames {
@@ -200,8 +194,8 @@ func (s *Service) commit(ctx context.Context, p *progress, frames []keptFrame) (
 	}
 	a, err := s.store.Propose(ctx, p.caller, command.Type_ADVANCE_CHALLENGE, cmd, nil, p.events...)
 	var refused proposal.RefusalError
-	mayBeStored = !errors.As(err, &refused) && !errors.As(err, new(*problem.Problem))
-	if refused.Refusal == state.StaleAttempt {
+	mayBeStored = records.IsUndecided(a, err)
+	if errors.As(err, &refused) && refused.Refusal == state.StaleAttempt {
 		return errOvertaken
 	}
 	if err != nil {

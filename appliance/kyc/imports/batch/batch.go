@@ -77,13 +77,17 @@ func (s *Service) Read(ctx context.Context, c access.Caller, name string, file i
 
 // Parse checks the whole file, and sets the run's options.
 func (r *Run) Parse(ctx context.Context, o Options) error {
-	options := customerfile.Options{Mapping: o.Mapping, Encoding: o.Encoding, Unique: o.Monitor}
+	options := customerfile.Options{Mapping: o.Mapping, Encoding: o.Encoding, Unique: o.Monitor, Survey: &r.survey}
 	read, err := customerfile.Read(ctx, r.name, r.content, options, r.s.store.Now())
+	if err == nil && o.Monitor {
+		err = r.checkIgnored(&o.Mapping)
+	}
 	if err != nil {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
 	r.monitor, r.semicolon = o.Monitor, o.Semicolon
 	r.customers, r.columns = read.Customers, read.Columns
+	r.warnings = read.Warnings
 	r.totals, r.content = read.Totals, nil
 	return nil
 }

@@ -2,7 +2,6 @@ package batch
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,12 +14,6 @@ const (
 	maxHeader = 40
 	// maxReportedBytes limits the reported headers, which must fit into a response's header when escaped.
 	maxReportedBytes = 1000
-)
-
-var (
-	// statusHeader matches the header of a column that may say who is no customer, and personalHeader those that say something else.
-	statusHeader   = regexp.MustCompile(`(?i)status|statut|estado|outcome|decisi[oó]n|décision|r[eé]sult|ergebnis|entscheid|fraud|betrug|reject|closed|closure`)
-	personalHeader = regexp.MustCompile(`(?i)marital|civil|famil|employ|residen|tax`)
 )
 
 // Columns returns how the file's columns were understood. Of very many, the last element counts the rest.
@@ -44,8 +37,21 @@ func hasField(columns []table.Column, field string) bool {
 	return slices.ContainsFunc(columns, func(c table.Column) bool { return c.Field == field })
 }
 
-func isIgnoredStatus(c table.Column) bool {
-	return c.Field == "" && statusHeader.MatchString(c.Header) && !personalHeader.MatchString(c.Header)
+func (r *Run) isIgnoredStatus(c table.Column) bool {
+	field := r.survey.SeemsToHold(c)
+	return field != "" && field != "pep"
+}
+
+// checkIgnored refuses to monitor a file in which a column that nobody has set aside calls people rejected.
+func (r *Run) checkIgnored(m *table.Mapping) error {
+	for _, c := range r.survey.Columns {
+		_, isSetAside := m.Lookup(c.Header)
+		if cell := r.survey.Refusals[c.Header]; cell != "" && !isSetAside {
+			return &table.Error{File: r.name, Err: table.Errorf("the column %.40q says %q, but every row would be monitored as a customer: "+
+				"use 'gatehouse customers import', or remove those rows, or remove the column if it is no status", c.Header, cell)}
+		}
+	}
+	return nil
 }
 
 // Warnings returns the signs that the file was not read as its author meant. Call it after Start.
@@ -63,10 +69,11 @@ func (r *Run) Warnings() (all []string) {
 			short++
 		}
 	}
-	if i := slices.IndexFunc(r.columns, isIgnoredStatus); i >= 0 && r.monitor {
+	if i := slices.IndexFunc(r.columns, r.isIgnoredStatus); i >= 0 && r.monitor {
 		all = append(all, fmt.Sprintf("the column %q is ignored, so every row is monitored as a customer: "+
 			"if some are former customers, rejected or fraud, use 'gatehouse customers import'", fmt.Sprintf("%.*s", maxHeader, r.columns[i].Header)))
 	}
+	all = append(all, r.warnings...)
 	if len(r.totals) > 0 {
 		all = append(all, fmt.Sprintf("rows that were skipped as totals: %d, the first in line %d", len(r.totals), r.totals[0]))
 	}

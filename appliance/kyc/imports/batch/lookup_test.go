@@ -48,7 +48,7 @@ func TestStatusColumnPointsToTheImport(t *testing.T) {
 	b := newBank(t)
 	for header, want := range map[string]bool{"Outcome": true, "Account status": true, "KYC-Ergebnis": true, "Marital status": false, "Branch": false} {
 		for _, monitor := range []bool{true, false} {
-			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,Fraud\n", monitor)
+			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,F\n", monitor)
 			warns := strings.Contains(strings.Join(run.Warnings(), "\n"), "customers import")
 			assert.Equal(t, want && monitor, warns, "a warning about the column %q, with monitor %v", header, monitor)
 			run.Close()

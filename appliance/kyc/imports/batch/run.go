@@ -49,6 +49,9 @@ type Run struct {
 
 	audited []screening.Source // the lists that the latest audit event names
 	summary Summary
+
+	survey   customerfile.Survey
+	warnings []string // of the reader
 }
 
 // Rows returns the number of customers in the file, which is the number of rows in the result.

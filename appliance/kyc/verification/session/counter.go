@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -72,7 +73,7 @@ func (s *Service) handIn(ctx context.Context, c access.Caller, session string, h
 		Waive:    h.Waive,
 	}
 	var orphans []string
-	defer func() { err = s.abandon(err, orphans...) }()
+	defer func() { err = s.store.Discard(err, orphans...) }()
 	for _, f := range h.Files {
 		one, added, err := s.stage(ctx, c, row, f.upload(row.Id))
 		if err != nil {
@@ -87,16 +88,15 @@ func (s *Service) handIn(ctx context.Context, c access.Caller, session string, h
 	}
 
 	a, err := s.store.Propose(ctx, c, command.Type_HAND_IN, p, idem, events...)
+	if records.IsUndecided(a, err) {
+		orphans = nil
+	}
 	if h.Attended && errors.Is(err, problem.New(problem.EvidenceMissing, "")) && row.Consent != nil { // the file is the one that the session has
 		return othersSelfieError()
 	}
 	if err != nil {
-		if !errors.As(err, new(*problem.Problem)) { // the outcome is unknown, so the command may still refer to the blobs
-			orphans = nil
-		}
 		return err
 	}
-	orphans = slices.DeleteFunc(orphans, func(blob string) bool { return slices.Contains(a.Named, blob) })
 	s.jobs.NotifyChanged(row.Id)
 	_, err = s.store.RemoveBlobs(a.Blobs)
 	return err

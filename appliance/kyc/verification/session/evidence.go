@@ -72,22 +72,23 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (*command
 	if err != nil {
 		return nil, err
 	}
+	if kept := state.EvidenceIn(row, up.Slot); up.Repeated && kept != nil {
+		return kept, s.checkRepetition(c, row, up, kept)
+	}
 	p, added, err := s.stage(ctx, c, row, up)
 	if err != nil {
 		return nil, err
 	}
 
 	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, p, nil, added)
-	if errors.As(err, new(*problem.Problem)) {
-		return nil, s.abandon(s.explainRefusal(c, up, err), p.Evidence.Blob)
-	}
-	if err != nil { // the outcome is unknown, so the command may still refer to the blob
+	if records.IsUndecided(a, err) {
 		return nil, err
 	}
-	if a.Id != p.Evidence.Id {
-		if err := s.abandon(nil, p.Evidence.Blob); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		err = s.explainRefusal(c, up, err)
+	}
+	if err := s.store.Discard(err, p.Evidence.Blob); err != nil {
+		return nil, err
 	}
 	s.jobs.NotifyChanged(row.Id)
 	if _, err := s.store.RemoveBlobs(a.Blobs); err != nil {
@@ -105,24 +106,38 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (*command
 	return nil, problem.New(problem.SessionClosed, "the evidence was replaced in the meantime")
 }
 
-// abandon removes blobs to which no command refers, and returns cause. The sweep collects what is left, so only a failing disk
-// adds an error.
-func (s *Service) abandon(cause error, blobs ...string) error {
-	for _, name := range blobs {
-		if left := s.store.Blobs.Remove(name); errors.Is(left, blob.ErrSync) {
-			return errors.Join(cause, left)
-		}
+// checkRepetition refuses an upload that differs from the evidence which the first request has stored. It stores nothing.
+func (s *Service) checkRepetition(c access.Caller, row *command.Session, up Upload, kept *command.Evidence) error {
+	if _, _, err := s.store.Subject(c.Tenant, row.Subject); err != nil {
+		return err
 	}
-	return cause
+	in, err := s.openUpload(c, row, up)
+	if err != nil {
+		return err
+	}
+	sum := sha256.New()
+	if _, err := io.Copy(sum, io.LimitReader(in, in.most+1)); err != nil {
+		return err
+	}
+	request, err := s.indexUpload(c, up, sum.Sum(nil))
+	if err == nil && !bytes.Equal(request, kept.Request) {
+		return proposal.Refusal(state.KeyReused)
+	}
+	return err
+}
+
+// indexUpload identifies an upload by its digest. It is keyed with the tenant's key, so that the state does not reveal identical pictures.
+func (s *Service) indexUpload(c access.Caller, up Upload, digest []byte) ([]byte, error) {
+	t, err := s.store.TenantKey(c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	return t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...))
 }
 
 // stage stores and checks an upload, and returns the payload and the event that add it to its session.
 func (s *Service) stage(ctx context.Context, c access.Caller, row *command.Session, up Upload) (_ *command.AddEvidence, _ *command.Event, err error) {
 	u, _, err := s.store.Subject(c.Tenant, row.Subject)
-	if err != nil {
-		return nil, nil, err
-	}
-	t, err := s.store.TenantKey(c.Tenant)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -143,15 +158,14 @@ func (s *Service) stage(ctx context.Context, c access.Caller, row *command.Sessi
 	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
 	defer func() {
 		if err != nil {
-			err = s.abandon(err, ref.Name)
+			err = s.store.Discard(err, ref.Name)
 		}
 	}()
 	digest := sum.Sum(nil)
 	if up.Digest != nil && !bytes.Equal(up.Digest, digest) {
 		return nil, nil, problem.New(problem.DigestMismatch, "the body's SHA-256 does not match the Digest header").WithField("Digest")
 	}
-	// Key the hash with the tenant's key, so that the state does not reveal identical pictures.
-	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
+	if e.Request, err = s.indexUpload(c, up, digest); err != nil {
 		return nil, nil, err
 	}
 	added, err := records.EvidenceEvent(c, u, row, e, digest)

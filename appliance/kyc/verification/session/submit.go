@@ -22,8 +22,8 @@ func (s *Service) Submit(ctx context.Context, c access.Caller, session string, i
 	return s.submit(ctx, c, session, idem, false)
 }
 
-// SubmitAdmitted submits a session that Admit has just admitted. It skips load shedding, because the pictures
-// are already uploaded.
+// SubmitAdmitted submits a session whose work is already done, because Admit has let it in or a person has taken its pictures. Even a
+// full queue takes it: only as many can come as are being uploaded.
 func (s *Service) SubmitAdmitted(ctx context.Context, c access.Caller, session string) error {
 	return s.submit(ctx, c, session, nil, true)
 }
@@ -49,17 +49,17 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		slot := again[0].Slot
 		return s.refuseSubmission(ctx, c, row, problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", slot).WithField(slot))
 	}
-	batch := verification.IsLowPriority(c.Test, row.Batch)
 	if !admitted {
 		if err := s.shedLoad(c, row.Batch); err != nil {
 			return err
 		}
 	}
-	release, err := s.jobs.Reserve(c.Tenant, batch)
-	if err != nil {
+	batch := verification.IsLowPriority(c.Test, row.Batch)
+	if release, err := s.jobs.Reserve(c.Tenant, batch); err == nil {
+		defer release()
+	} else if !admitted {
 		return overloadedError(s.jobs.RetryAfter(batch))
 	}
-	defer release()
 	e := proposal.Event(c, audit.SessionSubmit, "session", row.Id)
 	e.Subject = row.Subject
 	p := &command.Submit{Session: row.Id, Node: s.findHolder(ctx, row)}
@@ -125,6 +125,20 @@ func (s *Service) Admit(c access.Caller, batch bool) error {
 	if err := s.CheckQuota(c.Tenant); err != nil {
 		return err
 	}
+	return s.checkLoad(c, batch)
+}
+
+// Readmit is Admit for a request that repeats the one which created a session. It lets in a repetition that needs no worker, and does
+// not count the session against the quota again.
+func (s *Service) Readmit(c access.Caller, session string) error {
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil || row.Attempt > 0 || (row.State != state.Created && row.State != state.Collecting) {
+		return err
+	}
+	return s.checkLoad(c, row.Batch)
+}
+
+func (s *Service) checkLoad(c access.Caller, batch bool) error {
 	if line := verification.IsLowPriority(c.Test, batch); s.jobs.Full(c.Tenant, line) {
 		return overloadedError(s.jobs.RetryAfter(line))
 	}

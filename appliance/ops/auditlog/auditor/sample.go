@@ -93,6 +93,8 @@ func kindOf(mediaType string) fileKind {
 		return fileKind{ending, "img"}
 	case "video/mp4", "video/webm":
 		return fileKind{ending, "video"}
+	case "video/x-matroska":
+		return fileKind{"mkv", "video"}
 	case "video/quicktime":
 		return fileKind{"mov", "video"}
 	case "image/heic", "image/heif", "image/tiff", "image/jp2", "application/pdf", "application/json", "application/zip":

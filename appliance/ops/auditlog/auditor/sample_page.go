@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/sample"
@@ -49,7 +50,7 @@ func renderSample(v *bundle.Verdict) ([]byte, error) {
 		"Sample": v.Sample,
 		"Good":   v.Good,
 	})
-	return page.Bytes(), err
+	return []byte(usertext.WithoutOverrides(page.String())), err
 }
 
 func formatNumber(x *float64) string {

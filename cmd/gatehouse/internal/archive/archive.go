@@ -120,6 +120,10 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 		return nil, refusal(r.Name, err, "")
 	}
 
+	if err == nil && r.Draft == Never && !r.Pilot {
+		err = f.checkIgnored(survey, given)
+	}
+
 	d := newDraft(survey, given, o.Encoding, file.Pictures)
 	file.Warnings = d.questions
 	var writeErr error
@@ -136,7 +140,21 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 	if err != nil {
 		return nil, refusal(r.Name, err, f.advice(r, file, len(d.questions)))
 	}
+	file.Warnings = append(file.Warnings, file.File.Warnings...)
 	return file, nil
+}
+
+// checkIgnored refuses to import a file whose status may be in a column that nobody has looked at. A warning would come only after
+// its rejected applicants had become customers.
+func (f *Flags) checkIgnored(s *customerfile.Survey, given *mapping) error {
+	for _, c := range s.Columns {
+		isSetAside := given.isIrrelevant(c.Header) || slices.Contains(f.Columns, c)
+		if field := s.SeemsToHold(c); (field == "status" || field == "fraud") && !isSetAside {
+			return fmt.Errorf("the column %.40q is ignored, but may say who is no customer: read it with --column %q, "+
+				"or set it aside with --column %q or as %s in a mapping", c.Header, c.Header+"="+field, c.Header+"=", irrelevant)
+		}
+	}
+	return nil
 }
 
 // options joins the mapping and the flags, which prevail.

@@ -161,3 +161,27 @@ func FuzzMapping(f *testing.F) {
 		}
 	})
 }
+
+func TestImportWaitsForAColumnThatMayBeAStatus(t *testing.T) {
+	b := newBank(t)
+	read := func(header, cell string) error {
+		b.write("export.csv", "reference,name,"+header+"\n1,Anna Berg,"+cell+"\n")
+		_, err := b.Read(t.Context(), Request{Name: "export.csv", Check: func(*customerfile.File) error { return nil }})
+		return err
+	}
+	assert.ErrorContains(t, read("CDD status", "R"), `--column "cdd status=status"`, "by its header")
+	assert.ErrorContains(t, read("Stage", "Declined"), `--column "stage=status"`, "by its cells")
+	assert.NoError(t, read("Marital status", "single"), "a marital status")
+	assert.NoError(t, read("State", "Ohio"), "a part of the address")
+
+	b.Mapping = MappingFile
+	b.write(MappingFile, "columns: {stage: ignore}\n")
+	assert.Error(t, read("Stage", "Declined"), "as a draft has it")
+	b.write(MappingFile, "columns: {stage: irrelevant}\n")
+	assert.NoError(t, read("Stage", "Declined"), "once it is set aside")
+}
+
+func TestMappingInACodePageIsRefusedWithItsLine(t *testing.T) {
+	_, err := parseMapping(MappingFile, []byte("columns:\n  pr\xfcfung: outcome\n"))
+	assert.ErrorContains(t, err, "line 2: the text is not UTF-8; save the mapping as UTF-8")
+}

@@ -50,7 +50,7 @@ func newDraft(s *customerfile.Survey, given *mapping, encoding, pictures string)
 			columns = append(columns, c)
 		}
 	}
-	d.addColumns(columns)
+	d.addColumns(columns, s)
 	d.addValues(columns, s.Values)
 	d.addDates(columns, s)
 	d.addPaths(s.Paths, pictures)
@@ -73,11 +73,11 @@ func (d *draft) addSection(key, above string, members []entry) {
 	}
 }
 
-func (d *draft) addColumns(columns []table.Column) {
+func (d *draft) addColumns(columns []table.Column, s *customerfile.Survey) {
 	var all []entry
 	for _, c := range columns {
 		e := entry{key: c.Header, value: cmp.Or(c.Field, ignore)}
-		if field := customerfile.SeemsToHold(c); field != "" && !d.given.isIrrelevant(c.Header) {
+		if field := s.SeemsToHold(c); field != "" && !d.given.isIrrelevant(c.Header) {
 			if field == "status" {
 				field = "outcome or status"
 			}

@@ -53,6 +53,12 @@ func readMapping(name string) (*mapping, error) {
 }
 
 func parseMapping(name string, text []byte) (*mapping, error) {
+	if _, err := charset.Decode(text, ""); err != nil {
+		if undecodable, ok := errors.AsType[*charset.Error](err); ok {
+			return nil, cli.Refusef(name, "line %d: %v; save the mapping as UTF-8, whatever the encoding of the export", undecodable.Line, undecodable)
+		}
+		return nil, err
+	}
 	m := &mapping{name: name, text: text}
 	m.doc = strictyaml.Read(text, m)
 	if err := charset.Check(m.Encoding); err != nil {

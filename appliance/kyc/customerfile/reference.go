@@ -1,0 +1,70 @@
+package customerfile
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gatehouse/appliance/kyc/table"
+)
+
+// verbatimRemark ends the header of a column whose references are right as they stand, however much they look like numbers.
+const verbatimRemark = "(text)"
+
+var (
+	// groupedReference matches what is a number with thousands in some countries, and a usual form of an ID in others.
+	groupedReference = regexp.MustCompile(`^[1-9]\d{0,2}([. ]\d{3})+$`)
+	// formattedReference matches a whole number that a spreadsheet has given decimals, thousands, an exponent or the mark of a text.
+	formattedReference = regexp.MustCompile(`^(\d+[.,]0*|[1-9]\d{0,2}([,'’\x{a0}\x{202f}]\d{2,3})*[,'’\x{a0}\x{202f}]\d{3}([.,]0+)?|` +
+		`[1-9]\d{0,2}([. ]\d{3})+[.,]0+|\d[.,]\d+[Ee]\d+|'\d+|="\d+")$`)
+	// fractionReference matches a reference such as 4711.01, which no spreadsheet makes of a whole number.
+	fractionReference = regexp.MustCompile(`^\d+[.,]\d+$`)
+)
+
+// numberSigns is what a file's references show of a spreadsheet's number formats. A session under the plain number would not find
+// the customer of such a row.
+type numberSigns struct {
+	// areMeant is set if an earlier reading found a fraction, beside which 4711.00 is probably a reference too.
+	areMeant bool
+
+	hasRefused, hasFraction bool
+	doubtful                int // rows that are taken with a warning
+	first                   string
+}
+
+// checkReference refuses a reference that a spreadsheet has formatted, and counts one that may have been.
+func (r *customerReader) checkReference(c *Customer) {
+	if r.Pilot || !strings.ContainsAny(c.Reference, ".,'’= \u00a0\u202f") { // a pilot stores no customer
+		return
+	}
+	field := "reference"
+	if r.cell(field) == "" {
+		field = "other_reference"
+	}
+	if slices.ContainsFunc(r.columns, func(o table.Column) bool { return o.Field == field && strings.HasSuffix(o.Header, verbatimRemark) }) {
+		return
+	}
+
+	signs, isFormatted := &r.numbers, formattedReference.MatchString(c.Reference)
+	switch {
+	case groupedReference.MatchString(c.Reference), isFormatted && signs.areMeant:
+		if signs.doubtful++; signs.doubtful == 1 {
+			signs.first = fmt.Sprintf("%.40q in line %d", c.Reference, c.Line)
+		}
+	case isFormatted:
+		signs.hasRefused = true
+		r.own.Report("the reference %.40q is a number that a spreadsheet has formatted: export the column as text, or, "+
+			"if your sessions use exactly this reference, end the column's header with %s", c.Reference, verbatimRemark)
+	case fractionReference.MatchString(c.Reference):
+		signs.hasFraction = true
+	}
+}
+
+func (s *numberSigns) warnings() []string {
+	if s.doubtful == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("references that a spreadsheet may have formatted as numbers: %d, the first %s; a session under the plain number "+
+		"would make a second customer. If they are right, end the column's header with %s", s.doubtful, s.first, verbatimRemark)}
+}
