@@ -25,5 +25,5 @@ func checkRowCount(ctx context.Context, name string, content []byte, o Options, 
 	if _, err := Read(ctx, name, content, o, now); rows <= MaxCustomers {
 		return err
 	}
-	return fmt.Errorf("%w: it has more than %d customers; split it", table.ErrTooLarge, MaxCustomers)
+	return &table.Error{File: name, Err: fmt.Errorf("%w: it has more than %d customers; split it", table.ErrTooLarge, MaxCustomers)}
 }
