@@ -34,6 +34,9 @@ type Change struct {
 	RootSHA256 []string
 	// Remove holds ids of items, and fingerprints of CSCAs to distrust.
 	Remove []string
+
+	// withoutStatusAnchors is set while a node may run the release before, which would trust nothing of a store with one.
+	withoutStatusAnchors bool
 }
 
 // editor applies a Change to a copy of a version's content.
@@ -61,6 +64,9 @@ func (s *Set) apply(ctx context.Context, c Change, now time.Time) (*Set, error) 
 		return nil, err
 	}
 	e.Items = slices.DeleteFunc(e.Items, func(item Item) bool { return item.Kind == MasterList && e.distrusted.find(item) != "" })
+	if c.Files, err = e.addEntityLists(c); err != nil {
+		return nil, err
+	}
 	if c.Wallet != "" {
 		if err := e.addForWallets(c); err != nil {
 			return nil, err

@@ -70,9 +70,9 @@ func (u *unpacker) add(f File, inArchive bool) error {
 	}
 	text := asciiOf(f.Data)
 	if isEntityList(text) {
-		return refuse(f.Name, "it is a list of trusted entities (ETSI TS 119 602), which is not read").
-			WithAdvice("check its signature, save the certificates of the providers whom you accept, and import those of the service type " +
-				"PID/Issuance with --wallet issuer, and those of PID/Revocation with --wallet status")
+		return refuse(f.Name, "it is a list of trusted entities (ETSI TS 119 602), which is not read in this form or in this place").
+			WithAdvice(fmt.Sprintf("give 'gatehouse trust import' the list as JSON or a compact JWS of at most %d MiB; from XML, save the certificates, "+
+				"and import those of PID/Issuance with --wallet issuer, and those of PID/Revocation with --wallet status", maxEntityList>>20))
 	}
 	if bytes.Contains(text, []byte("-----BEGIN ")) {
 		return u.addPEM(f.Name, text)

@@ -99,7 +99,8 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	if t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != c.Client {
 		return nil, problem.New(problem.Busy, "somebody else's change of the trust store awaits approval").WithAdvice("approve or reject it first")
 	}
-	if change.Wallet == AsStatus && !s.hasStatusFiles() { // the release before would trust nothing of such a store
+	change.withoutStatusAnchors = !s.hasStatusFiles()
+	if change.Wallet == AsStatus && change.withoutStatusAnchors {
 		return nil, problem.New(problem.BadValue, "not every node may know anchors for status lists yet").WithField("wallet").WithAdvice(finaliseAdvice)
 	}
 	base, err := s.load(ctx, t, state.NewestTrust(t))

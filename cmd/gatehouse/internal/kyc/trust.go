@@ -49,7 +49,9 @@ one is refused.
 
 For wallets, '--wallet issuer' imports the anchors of providers of PIDs, and '--wallet status'
 anchors that sign only status lists. '--wallet access' imports the bank's access
-certificate, with its key and its registration certificate.
+certificate, with its key and its registration certificate. A list of PID providers
+(ETSI TS 119 602, as JSON or a compact JWS) gives both kinds of anchor. Its signature is
+not checked: you and the approver vouch for the file.
 
 Exit codes: 3 a file is refused: the message names it and the cause.
 
