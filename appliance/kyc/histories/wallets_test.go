@@ -30,13 +30,13 @@ type walletVisit struct {
 // walletWorld is such a history.
 type walletWorld struct {
 	*rand.Rand
-	t                *testing.T
-	bank             *banktest.Bank
-	issuer *testwallet.Issuer
-	hasSelfies       bool
-	isListed         bool
-	visits           []*walletVisit
-	story            []string
+	t          *testing.T
+	bank       *banktest.Bank
+	issuer     *testwallet.Issuer
+	hasSelfies bool
+	isListed   bool
+	visits     []*walletVisit
+	story      []string
 }
 
 func (w *walletWorld) pick(words string) string {

@@ -231,7 +231,7 @@ func TestCustomerGoesOnWithPictures(t *testing.T) {
 			require.NoError(t, err)
 			p.Present(c)
 		},
-		"abandoned":  func(p *banktest.Phone) { p.Respond(b.issue(banktest.Ingrid.Attributes(), nil)) },
+		"abandoned": func(p *banktest.Phone) { p.Respond(b.issue(banktest.Ingrid.Attributes(), nil)) },
 		"other_browser": func(p *banktest.Phone) {
 			code := p.Respond(b.issue(banktest.Ingrid.Attributes(), nil))
 			require.ErrorAs(t, b.Capture.RefuseOtherBrowser(ctx, p.Session.Id, code, "", ""), new(*capture.Denial))
