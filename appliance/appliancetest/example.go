@@ -63,7 +63,9 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{"hsm_key":"x"}`)
 	case "createClient":
 		body = JSON(`{"name":"x","roles":["operator"]}`)
-	case "inviteUser", "changeUser":
+	case "inviteUser":
+		body = JSON(`{"name":"Ada","roles":["reviewer"]}`)
+	case "changeUser":
 		body = JSON(`{"roles":["reviewer"]}`)
 	case "setProvider":
 		body = JSON(`{"issuer":"https://login.bank.test","client":"x","groups":[{"name":"x","role":"reviewer"}]}`)

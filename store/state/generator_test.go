@@ -173,7 +173,8 @@ func (g *generator) verifyFaces(after string) {
 		}
 		for _, id := range g.sessions {
 			if _, err := v.Template("ten_a", id); err == nil {
-				g.faces[id] = true
+				s, _ := v.Session("ten_a", id)
+				g.faces[id] = s.GetOutcome() != "" || state.IsMonitoring(s) // an attempt's goes with its pictures
 			} else if s, err := v.Session("ten_a", id); err == nil && had[id] && r.Periods == nil &&
 				state.VerifiesPerson(s) && s.State != state.Rejected && s.State != state.Erased {
 				lost = id

@@ -1,6 +1,7 @@
 package tenantkey
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -83,9 +84,21 @@ func labelSum(label string) string {
 // Remove turns a tenant's protection off. It needs the current key, so that it cannot undo a withdrawal.
 func (m *Manager) Remove(ctx context.Context, c access.Caller, tenant string) error {
 	row, err := m.readForChange(ctx, tenant)
-	if err != nil || row.HsmKey == nil {
-		return err
+	for err == nil && row.HsmKey != nil {
+		refusal, tried := m.release(ctx, c, row), row.Key
+		if !errors.Is(refusal, problem.New(problem.ClusterState, "")) {
+			return refusal
+		}
+		// A tenant's key is renewed in the background once it is protected, which may overtake the command.
+		if row, err = m.readForChange(ctx, tenant); err == nil && bytes.Equal(row.Key, tried) {
+			return refusal
+		}
 	}
+	return err
+}
+
+func (m *Manager) release(ctx context.Context, c access.Caller, row *command.Tenant) error {
+	tenant := row.Id
 	secret, err := m.currentSecret(ctx, row)
 	if err != nil {
 		return err
