@@ -129,6 +129,14 @@ func inherit(t testing.TB, s, newest *state.State) []restore.Note {
 	after, today := dump(t, s), dump(t, newest)
 	checkSubjectFields(t, before["subjects"], today["subjects"], after["subjects"])
 	dropIDFloors(t, before["tenants"], after["tenants"], today["tenants"])
+	maps.DeleteFunc(today["customer_imports"], func(k, row string) bool { // a draft goes with its proposal
+		of := &command.CustomerImport{}
+		must(t, proto.Unmarshal([]byte(row), of))
+		return of.State == state.ImportProposed && after["customer_imports"][k] == ""
+	})
+	if len(today["customer_imports"]) == 0 {
+		delete(today, "customer_imports")
+	}
 	names := maps.Clone(before)
 	maps.Copy(names, after)
 	for name := range names {
