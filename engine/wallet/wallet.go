@@ -34,7 +34,11 @@ const (
 
 // IsInnocent reports whether f is a fault that an honest wallet can have.
 func (f Fault) IsInnocent() bool {
-	return f == Unreadable || f == OtherType || f == Expired || f == Incomplete || f == UnknownIssuer
+	switch f {
+	case Unreadable, OtherType, Expired, Incomplete, UnknownIssuer:
+		return true
+	}
+	return false
 }
 
 // Presentation is a wallet's answer with all that it must fit, so that it can be verified again. Its JSON form is stored.

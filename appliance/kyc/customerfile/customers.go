@@ -156,7 +156,7 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 	countOnce := sync.OnceValue(func() error { return checkRowCount(ctx, name, content, o, now) })
 	areNumbersMeant := false
 	for order, numbered := "", map[string]bool{}; ; {
-		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}, Refusals: map[string]string{}}
+		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}, ignored: map[string]*ignoredCells{}}
 		own := &party.Reader{
 			Reading:   party.Reading{Encoding: encoding, File: name, KeepAll: o.History},
 			Mapping:   &table.Mapping{},
@@ -254,187 +254,8 @@ func (r *customerReader) refuseRow(line int, cells []string, err error) {
 	}
 }
 
-func (r *customerReader) readWorkbook(ctx context.Context, f table.File) error {
-	w, err := table.OpenWorkbook(ctx, f)
-	if err != nil {
-		return err
-	}
-	if name := r.Meanings.Sheet; name != "" {
-		if w.Sheets = slices.DeleteFunc(w.Sheets, func(s table.Sheet) bool { return s.Name != name }); len(w.Sheets) == 0 {
-			return table.Errorf("the workbook has no sheet %.40q: correct the sheet in the mapping", name)
-		}
-	}
-	for _, s := range w.Sheets {
-		if err := r.readSheet(ctx, w, s); err != nil && !errors.Is(err, table.ErrNoHeader) {
-			return err
-		}
-		r.own.Line = 0
-	}
-	if r.own.Sheet == "" {
-		return table.NewColumnsError(party.ErrNoNameColumn, r.likely, r.fieldOf)
-	}
-	return nil
-}
-
-func (r *customerReader) readSheet(ctx context.Context, w *table.Workbook, s table.Sheet) error {
-	header, titles := 0, 0
-	var above []string // the fullest row before the header
-	return w.EachRow(ctx, s, func(row int, cells []string) error {
-		switch r.own.Line = row; {
-		case header > 0 && len(cells) > len(r.fields):
-			r.showReferences(w, cells)
-			r.refuseRow(row, cells, table.ErrHeadless(cells))
-			return nil
-		case header > 0:
-			r.showReferences(w, cells)
-			return r.addRow(row, cells)
-		case party.CountFields(r.fieldOf, cells) == 0 || (r.History && isBelowHeader(cells, above)):
-			above = table.FullerRow(above, cells)
-			if len(above) > len(r.likely) && r.own.Sheet == "" && len(w.Sheets) > 1 {
-				r.Survey.Sheet = s.Name
-			}
-			r.likely = table.FullerRow(r.likely, cells)
-			if titles++; titles == table.MaxTitleRows {
-				return table.ErrNoHeader
-			}
-			return nil
-		case r.own.Sheet != "":
-			return table.Errorf("the sheets %.40q and %.40q both hold names: put the rows on one sheet, or send each as a file of its own", r.own.Sheet, s.Name)
-		}
-		header, r.own.Sheet = row, s.Name
-		r.Survey.Header = cells
-		if len(w.Sheets) > 1 {
-			r.Survey.Sheet = s.Name
-		}
-		return r.setHeader(cells)
-	}, func(first, last int) error {
-		if header == 0 || first <= header || first == last {
-			return nil
-		}
-		r.own.Line = first
-		if r.History { // the rows below the first lack the value, and would pass
-			return table.ErrMerged
-		}
-		return r.own.Refuse(table.ErrMerged)
-	})
-}
-
-// showReferences replaces the references in a row of a workbook by what their cells show.
-func (r *customerReader) showReferences(w *table.Workbook, cells []string) {
-	r.earlier = ""
-	for i, field := range r.fields[:min(len(r.fields), len(cells))] {
-		if field != "reference" && field != "other_reference" {
-			continue
-		}
-		shown, format := w.Shown(i, cells[i])
-		if format != "" {
-			r.own.Report("the reference %.40q has the number format %.40q, so what it shows is unclear: format the column as text", cells[i], format)
-		}
-		if field == "reference" && trimmed(shown) != trimmed(cells[i]) {
-			r.earlier = trimmed(cells[i])
-		}
-		cells[i] = shown
-	}
-}
-
 // trimmed returns a cell without the space around it, and without the memory of its row.
 func trimmed(cell string) string { return strings.Clone(strings.TrimSpace(cell)) }
-
-// customerField returns the field that a header names, or "". "No." is not a reference, because it usually
-// counts the rows and would tie them to unrelated customers.
-func customerField(header string) string {
-	word, _, _ := strings.Cut(header, "(")
-	switch party.WordKey(word) {
-	case "reference", "ref", "subjectref", "customerid", "customerno", "customernumber", "customerref", "customerreference", "clientid", "clientno",
-		"clientnumber", "clientref", "clientreference", "cif", "cifno", "cifnumber", "referenz", "kundennummer", "kundennr", "numeroclient",
-		"numerodeclient", "referencia", "numerodecliente":
-		return "reference"
-	case "no", "nr", "number", "nummer":
-		return ""
-	case "accountnumber", "accountno", "accountnr", "accountid", "account", "kontonummer", "kontonr", "numerodecompte", "numerodecuenta":
-		return "id"
-	case "christianname", "christiannames", "first", "given", "fname":
-		return "given_name"
-	case "middle", "mname":
-		return "middle_name"
-	case "last", "family", "lname", "lastnames", "surnames", "zuname":
-		return "surname"
-	case "customername", "clientname", "accountholder", "kundenname", "nomduclient":
-		return "name"
-	case "company", "companyname", "organisation", "organization", "organisationname", "organizationname", "firma", "firmenname", "raisonsociale",
-		"businessname", "tradingname", "tradingas":
-		return "company"
-	case "customertype", "clienttype", "kundentyp":
-		return "type"
-	}
-	field := party.FieldOfHeader(header)
-	if field == "" && partyHeader.MatchString(party.WordKey(header)) && !detailHeader.MatchString(party.WordKey(header)) {
-		return "party"
-	}
-	if slices.Contains([]string{"category", "position", "source", "valid_until"}, field) {
-		return ""
-	}
-	return field
-}
-
-func (r *customerReader) setHeader(cells []string) error {
-	if err := r.Mapping.Check(cells, r.fieldOf, party.IsRepeatable); err != nil {
-		return table.NewColumnsError(err, cells, r.fieldOf)
-	}
-	var headers []string
-	for _, cell := range cells {
-		field := r.fieldOf(cell)
-		if field != "" && field != "id" && !party.IsRepeatable(field) && slices.Contains(r.fields, field) {
-			return table.NewColumnsError(table.Errorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
-		}
-		r.fields, r.columns = append(r.fields, field), append(r.columns, table.Column{Header: strings.Clone(table.HeaderKey(cell)), Field: field})
-		if slices.Contains(HistoryFields(), field) {
-			field = ""
-		}
-		switch field {
-		case "", "id", "reference", "type", "company", "party":
-			headers = append(headers, "")
-		case "name":
-			headers = append(headers, field)
-		case "given_name", "middle_name", "surname":
-			headers = append(headers, strings.ReplaceAll(field, "_", " "))
-		default:
-			headers = append(headers, field+" ("+table.HeaderKey(cell)+")")
-		}
-	}
-	resolveReference(r.columns)
-	r.Survey.Columns = r.columns
-	if err := r.findGroups(); err != nil {
-		return table.NewColumnsError(err, cells, r.fieldOf)
-	}
-	for i, cell := range cells {
-		r.fields[i] = r.columns[i].Field
-		// Release 0.6.0 ignored the standing, and an import that it began must find the same rows.
-		isIgnored := (r.fields[i] == "" && r.columns[i].Header != ProblemColumn) || party.IsStandingField(r.fields[i])
-		if isIgnored && (!detailHeader.MatchString(party.WordKey(cell)) || nameHeader.MatchString(party.WordKey(cell))) {
-			r.unknown = append(r.unknown, i)
-		}
-	}
-	r.split = findSplitColumns(cells, r.fields)
-	if !slices.Contains(r.fields, "name") { // for a company's name
-		r.fields, headers = append(r.fields, "name"), append(headers, "name")
-	}
-	r.cells = make([]string, len(headers)+1)
-	return r.own.SetHeader(append(headers, "type"))
-}
-
-// resolveReference reads the first id or account number as the reference if no other column is, and ignores the others.
-func resolveReference(columns []table.Column) {
-	taken := slices.ContainsFunc(columns, func(c table.Column) bool { return c.Field == "reference" })
-	for i := range columns {
-		switch c := &columns[i]; {
-		case c.Field == "id" && taken:
-			c.Field = ""
-		case c.Field == "id":
-			c.Field, taken = "reference", true
-		}
-	}
-}
 
 // cell returns the current row's value of a field.
 func (r *customerReader) cell(field string) string {
@@ -469,7 +290,7 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 		c.Surname = strings.Clone(r.cell("surname"))
 	}
 	r.addOtherNames(&c)
-	r.noteRefusals()
+	r.noteIgnored()
 	for i, field := range r.fields {
 		if field == "nationalities" {
 			r.cells[i] = r.keepKnownCountries(&c, r.cells[i])
@@ -555,8 +376,8 @@ func (r *customerReader) inspect(c *Customer) {
 	} else {
 		r.checkReference(c)
 	}
-	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, party.IsUnloggable) {
-		r.own.Report("the reference %.40q must have at most %d characters, on one line", c.Reference, maxReference)
+	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, isInvisible) {
+		r.own.Report("the reference %.40q must have at most %d characters, on one line, and no invisible ones", c.Reference, maxReference)
 	}
 	if len(c.Names)+len(c.Parties)+len(c.Births)+len(c.Nationalities)+len(c.Documents) > maxCustomerValues {
 		r.own.Report("the row has more than %d names, dates, nationalities and documents", maxCustomerValues)
@@ -571,10 +392,4 @@ func (r *customerReader) inspect(c *Customer) {
 			r.own.Report("%.40q has more than %d characters", value, maxCustomerValue)
 		}
 	}
-}
-
-// Fields returns what a column of a file of customers can be read as.
-func Fields() []string {
-	return []string{"reference", "type", "name", "given_name", "middle_name", "surname", "company", "party", "aliases", "birth_date", "nationalities",
-		"documents"}
 }

@@ -36,63 +36,16 @@ type Survey struct {
 	Dates map[string]string
 	// Inferred holds those of them whose order only other columns show.
 	Inferred []string
-	// Refusals holds, by ignored column, its first cell that calls a person rejected, a fraud or only an applicant.
-	Refusals map[string]string
 	// Paths holds some of the paths to which no prefix of Meanings.Paths applies, from each drive and folder.
 	Paths []string
+
+	ignored map[string]*ignoredCells // by column
 }
 
 // Value is a text in a coded column.
 type Value struct {
 	Meaning string
 	Rows    int
-}
-
-var (
-	fraudHeader  = regexp.MustCompile(`fraud|(^|\PL)frd|betrug|frode|oszust|bedr[äa]geri|dolandır|мошен|black.?list|block.?list|sperr`)
-	pepHeader    = regexp.MustCompile(`(^|\PL|is|ist)(pep|prp)|(^|\PL)ppe(\PL|$)|politi[csqe]|polity`)
-	closedHeader = regexp.MustCompile(`clos(e|ing|ure)|(^|\PL)(cls|clsd|exit|end|ende|ended|fin)(\PL|$)|terminat|offboard|enddate|schlie(ss|ß)|geschlossen|` +
-		`aufl(ö|oe)s|aufgel|k(ü|ue)ndig|beend|cl[oô]tur|r[ée]sili|cierre|baja|chiusura|encerr|einddatum|zamkni`)
-	statusHeader = regexp.MustCompile(`statu[st]|(^|\PL)(stat|sts|stato|[ée]tat)(\PL|$)|.state$|estado|` +
-		`outcome|d[ée]cisi|r[ée]sult|ergebnis|entscheid|situa[cç]|esito|reject|declin|abgelehnt|approved$`)
-	// personalHeader matches a status that says nothing about the relationship.
-	personalHeader = regexp.MustCompile(`marital|civil|famil|employ|residen|tax|address|estate`)
-)
-
-// SeemsToHold returns the field status, closed, fraud or pep if an ignored column's header or cells suggest it, and "" otherwise.
-func (s *Survey) SeemsToHold(c table.Column) string {
-	switch {
-	case c.Field != "":
-		return ""
-	case s.Refusals[c.Header] != "":
-		return "status"
-	case personalHeader.MatchString(c.Header):
-		return ""
-	case fraudHeader.MatchString(c.Header):
-		return "fraud"
-	case pepHeader.MatchString(c.Header):
-		return "pep"
-	case statusHeader.MatchString(c.Header):
-		return "status"
-	case closedHeader.MatchString(c.Header):
-		return "closed"
-	}
-	return ""
-}
-
-// noteRefusals looks into the current row's ignored cells, because no list of headers knows every bank's word for a status.
-func (r *customerReader) noteRefusals() {
-	const shortest, longest = len("fraud"), 24 // of the words that statusOfWord knows, with their spaces
-	for i, c := range r.columns {
-		cell := r.cells[i]
-		if c.Field != "" || len(cell) < shortest || len(cell) > longest || c.Header == ProblemColumn || r.Survey.Refusals[c.Header] != "" {
-			continue
-		}
-		switch statusOfWord(party.WordKey(cell)) {
-		case StatusRejected, StatusFraud, StatusApplicant:
-			r.Survey.Refusals[c.Header] = trimmed(cell)
-		}
-	}
 }
 
 // IsAccountNumber reports whether a header names an account, which serves as the reference if no other column does.

@@ -5,7 +5,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
 )
 
@@ -35,7 +37,8 @@ type numberSigns struct {
 
 // checkReference refuses a reference that a spreadsheet has formatted, and counts one that may have been.
 func (r *customerReader) checkReference(c *Customer) {
-	if r.Pilot || !strings.ContainsAny(c.Reference, ".,'’= \u00a0\u202f") { // a pilot stores no customer
+	isLocal := hasLocalDigits(c.Reference)
+	if r.Pilot || !(isLocal || strings.ContainsAny(c.Reference, ".,'’= \u00a0\u202f")) { // a pilot stores no customer
 		return
 	}
 	field := "reference"
@@ -46,7 +49,7 @@ func (r *customerReader) checkReference(c *Customer) {
 		return
 	}
 
-	signs, isFormatted := &r.numbers, formattedReference.MatchString(c.Reference)
+	signs, isFormatted := &r.numbers, isLocal || formattedReference.MatchString(c.Reference)
 	switch {
 	case groupedReference.MatchString(c.Reference), isFormatted && signs.areMeant:
 		if signs.doubtful++; signs.doubtful == 1 {
@@ -59,6 +62,16 @@ func (r *customerReader) checkReference(c *Customer) {
 	case fractionReference.MatchString(c.Reference):
 		signs.hasFraction = true
 	}
+}
+
+// hasLocalDigits reports whether a reference is a number in the digits of another script, as a spreadsheet writes it in some countries.
+func hasLocalDigits(reference string) bool {
+	return strings.TrimFunc(reference, unicode.IsDigit) == "" && strings.Trim(reference, "0123456789") != ""
+}
+
+// isInvisible reports whether a character would make two references differ that look the same. Some scripts need the joiners.
+func isInvisible(c rune) bool {
+	return party.IsUnloggable(c) || (unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c))
 }
 
 func (s *numberSigns) warnings() []string {

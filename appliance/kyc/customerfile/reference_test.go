@@ -34,7 +34,7 @@ func TestFormattedReferencesAreNeverSilent(t *testing.T) {
 	for _, o := range []customerfile.Options{{}, {Unique: true}, {History: true}} {
 		for want, references := range map[string][]string{
 			"refused": {"7001.0", "7011.00", "7001,00", "7001.", "7,021", "1,234,567.00", "1,23,456", "7.021,00", "7'021", "7\u00a0021", "7 021,00",
-				"7.001E3", "7.001E+03", "'7001", `="7001"`},
+				"7.001E3", "7.001E+03", "'7001", `="7001"`, "７００１", "٧٠٠١"},
 			"warned": {"7.021", "12.345.678", "100.000", "7 021"},
 			"taken":  {"7001", "007001", "4711.01", "7001.10", "1.2.3", "K-7001.0", "123.456.789-00", "756.1234.5678.97", "12,34", "Berg, A.", "7E3"},
 		} {
@@ -45,6 +45,11 @@ func TestFormattedReferencesAreNeverSilent(t *testing.T) {
 		assert.Equal(t, "warned", fateOf(t, o, "reference", "4711.00", "4711.01"), "subaccounts")
 		assert.Equal(t, "taken", fateOf(t, o, "Reference (text)", "4711.00", "7.021"), "a column that is declared as text")
 	}
+}
+
+func TestReferenceWithAnInvisibleMarkIsRefused(t *testing.T) {
+	_, problem := readOne(t, "reference,name\nK\u200e7001,Anna Berg\n", customerfile.Options{})
+	assert.Contains(t, problem, "invisible", "the problem")
 }
 
 func TestKYCStatusIsRead(t *testing.T) {

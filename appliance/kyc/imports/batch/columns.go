@@ -42,13 +42,13 @@ func (r *Run) isIgnoredStatus(c table.Column) bool {
 	return field != "" && field != "pep"
 }
 
-// checkIgnored refuses to monitor a file in which a column that nobody has set aside calls people rejected.
+// checkIgnored refuses to monitor a file in which a column that nobody has set aside may say that a person is no customer.
 func (r *Run) checkIgnored(m *table.Mapping) error {
 	for _, c := range r.survey.Columns {
 		_, isSetAside := m.Lookup(c.Header)
-		if cell := r.survey.Refusals[c.Header]; cell != "" && !isSetAside {
-			return &table.Error{File: r.name, Err: table.Errorf("the column %.40q says %q, but every row would be monitored as a customer: "+
-				"use 'gatehouse customers import', or remove those rows, or remove the column if it is no status", c.Header, cell)}
+		if cell, isDoubtful := r.survey.DoubtfulCell(c); isDoubtful && !isSetAside {
+			return &table.Error{File: r.name, Err: table.Errorf("the column %.40q says %.40q, but every row would be monitored as a customer: "+
+				"use 'gatehouse customers import', or remove those rows, or, if it is no status, set it aside with --column %q", c.Header, cell, c.Header+"=")}
 		}
 	}
 	return nil

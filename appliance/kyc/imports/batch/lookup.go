@@ -24,7 +24,7 @@ type onFile struct {
 	sealed  []byte           // the record's identity
 }
 
-// earlierReference is what follows for a row from the reference that release 0.6.0 read in its cell.
+// earlierReference is what follows for a row from another form of its reference, under which the customer is on file.
 type earlierReference struct {
 	addsReference bool // the customer was found by it, and gets the row's reference too
 	isReplaced    bool // and the row's is shown from now on
@@ -56,12 +56,9 @@ func (in *intake) lookUpRow(v *state.View, c *Row) error {
 	}
 	in.noteErasure(v, c, c.index)
 	if c.Reference == "" || c.EarlierReference == "" {
-		return nil
+		return in.lookUpPaddings(v, c)
 	}
-	if indexes, err = subjectref.BlindIndexes(v, in.tenant, c.EarlierReference); err != nil {
-		return err
-	}
-	earlier, err := in.findByIndexes(v, indexes)
+	earlier, err := in.findByReference(v, c.EarlierReference)
 	if err != nil {
 		return err
 	}
@@ -69,7 +66,45 @@ func (in *intake) lookUpRow(v *state.View, c *Row) error {
 	if earlier.record == nil || earlier.subject.Id == c.subject.GetId() {
 		return nil
 	}
-	return in.followEarlier(v, c, earlier)
+	if err := in.followEarlier(v, c, earlier, fmt.Sprintf("release 0.6.0 read this reference as %q", c.EarlierReference), person.ChangedIdentity); err != nil {
+		return err
+	}
+	// A bank that has sessions under the earlier reference expects it in answers and webhooks.
+	c.earlier.isReplaced = c.earlier.addsReference && len(v.SubjectSessionIDs(in.caller.Tenant, earlier.subject.Id, 2)) == 1
+	return nil
+}
+
+// lookUpPaddings finds a customer who is not on file under the row's number, but under the same with more or fewer leading zeros,
+// which a spreadsheet drops and a number format adds.
+func (in *intake) lookUpPaddings(v *state.View, c *Row) error {
+	const widest = 12 // a spreadsheet shows longer numbers with an exponent
+	if c.subject != nil || c.Reference == "" || strings.Trim(c.Reference, "0123456789") != "" {
+		return nil
+	}
+	for other := strings.TrimLeft(c.Reference, "0"); len(other) <= widest && c.subject == nil; other = "0" + other {
+		if other == c.Reference || other == "" {
+			continue
+		}
+		padded, err := in.findByReference(v, other)
+		if err != nil {
+			return err
+		}
+		if padded.subject == nil {
+			continue
+		}
+		if err := in.followEarlier(v, c, padded, fmt.Sprintf("with other leading zeros, this reference is %q", other), person.SameIdentity); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (in *intake) findByReference(v *state.View, reference string) (onFile, error) {
+	indexes, err := subjectref.BlindIndexes(v, in.tenant, reference)
+	if err != nil {
+		return onFile{}, err
+	}
+	return in.findByIndexes(v, indexes)
 }
 
 func (in *intake) findByIndexes(v *state.View, indexes [][]byte) (f onFile, _ error) {
@@ -107,32 +142,29 @@ func (in *intake) noteErasure(v *state.View, c *Row, index []byte) {
 	}
 }
 
-// followEarlier makes a row the customer who is monitored under its earlier reference, unless that is somebody else, or the row's
-// own reference has a customer. Two subjects are never joined on the word of a file.
-func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile) error {
+// followEarlier makes a row the customer who is monitored under another form of its reference, unless their identities differ by more
+// than is allowed, or the row's own reference has a customer. Two subjects are never joined on the word of a file.
+func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile, read string, allowed person.Difference) error {
 	u, err := in.tenant.Subject(earlier.subject.Id, earlier.subject.Key)
 	if err != nil {
 		return err
 	}
-	kept, err := screening.OpenIdentities(u, earlier.record.Id, earlier.sealed)
-	isReadable := err == nil
-	if isReadable && person.Differ(measurement.IdentitiesOf(queryOf(c.Customer)), measurement.IdentitiesOf(records.FirstRow(kept))) == person.OtherIdentity {
+	kept, err := screening.OpenIdentities(u, earlier.record.GetId(), earlier.sealed)
+	isReadable := err == nil && earlier.record != nil
+	if isReadable && person.Differ(measurement.IdentitiesOf(queryOf(c.Customer)), measurement.IdentitiesOf(records.FirstRow(kept))) > allowed {
 		return nil
 	}
 
-	read := fmt.Sprintf("release 0.6.0 read this reference as %q", c.EarlierReference)
 	switch isLinked := c.subject != nil && slices.Contains(v.LinkedSubjects(in.caller.Tenant, c.subject.Id), earlier.subject.Id); {
 	case isLinked && c.record != nil:
 		return nil
 	case isLinked:
 	case c.subject != nil || !isReadable:
-		c.earlier.note = fmt.Sprintf("%s, which is on file too, as %s: if that is the same person, end its monitoring", read, earlier.subject.Id)
+		c.earlier.note = fmt.Sprintf("%s, which is on file too, as %s: if that is the same person, end one monitoring", read, earlier.subject.Id)
 		return nil
 	default:
 		c.earlier.note = read + ", under which the customer is on file"
 		c.earlier.addsReference = v.CanAddReference(earlier.subject)
-		// A bank that has sessions under the earlier reference expects it in answers and webhooks.
-		c.earlier.isReplaced = c.earlier.addsReference && len(v.SubjectSessionIDs(in.caller.Tenant, earlier.subject.Id, 2)) == 1
 		if !c.earlier.addsReference {
 			c.earlier.note += ": sessions must use that, because the customer has too many references"
 		}

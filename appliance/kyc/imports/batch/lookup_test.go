@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/imports/batch"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/state"
 )
 
@@ -44,11 +45,33 @@ func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
 	assert.Len(t, b.sessions(), 1, "monitoring records")
 }
 
+func TestLeadingZerosMakeNoSecondCustomer(t *testing.T) {
+	b := newBank(t)
+	subject := b.screen("reference,name\n00418,Annelie Barkhuizen\n", true)[0]["subject"]
+	for _, reference := range []string{"418", "0000418", "418"} {
+		b.want(b.screen("reference,name\n"+reference+",Annelie Barkhuizen\n", true), "subject", subject)
+	}
+	assert.NotEqual(t, subject, b.screen("reference,name\n0418,Otto Specimen\n", true)[0]["subject"], "the subject of another person")
+}
+
+func TestUnknownStatusIsNotMonitored(t *testing.T) {
+	b := newBank(t)
+	parse := func(o batch.Options) error {
+		run, err := b.batch.Read(t.Context(), b.officer, "customers.csv", strings.NewReader("name,Wynik\nAnna Berg,przyjęty\nBo Lind,odrzucony\n"))
+		b.must(err)
+		defer run.Close()
+		return run.Parse(t.Context(), o)
+	}
+	assert.ErrorContains(t, parse(batch.Options{Monitor: true}), "set it aside")
+	assert.NoError(t, parse(batch.Options{}), "screening alone")
+	assert.NoError(t, parse(batch.Options{Monitor: true, Mapping: table.Mapping{Columns: []table.Column{{Header: "wynik"}}}}), "once it is set aside")
+}
+
 func TestStatusColumnPointsToTheImport(t *testing.T) {
 	b := newBank(t)
 	for header, want := range map[string]bool{"Outcome": true, "Account status": true, "KYC-Ergebnis": true, "Marital status": false, "Branch": false} {
 		for _, monitor := range []bool{true, false} {
-			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,F\n", monitor)
+			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,closed\n", monitor)
 			warns := strings.Contains(strings.Join(run.Warnings(), "\n"), "customers import")
 			assert.Equal(t, want && monitor, warns, "a warning about the column %q, with monitor %v", header, monitor)
 			run.Close()

@@ -67,7 +67,9 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		}
 		// A sanction without a programme or a date is an empty value in quotes.
 		m, isSanctioned := asListed, t.Get("sanctions") != "" || len(r.programs) > 0
-		if !isSanctioned && ((pep && !adverse) || (says[holdsOffice] && !says[forbids] && !says[penalised])) {
+		holdsOnlyOffice := says[holdsOffice] && !says[forbids] && !says[penalised]
+		isOnlyExposed := holdsOnlyOffice || (pep && !adverse)
+		if isOnlyExposed && !isSanctioned {
 			m = exposed
 		} else if says[penalised] && !says[forbids] && !slices.ContainsFunc(sanctions, freezeWords.MatchString) {
 			m = penalty

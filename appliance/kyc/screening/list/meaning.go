@@ -134,7 +134,8 @@ func meaningOfTopics(e *Entry, sanctions []measure, isRelated bool) meaning {
 	case says[ofInterest] && mayBeOwned, !says.explains(programmes, sanctions):
 		// The publisher files a penalty as a sanction too, under any authority and programme, but gives only a real one that topic.
 		isFrozen := slices.ContainsFunc(sanctions, func(s measure) bool { return s.freezes && !s.ended })
-		if says[penalised] && !isFrozen && (len(programmes) > 0 || says[counterSanctioned] || says[linked]) {
+		isFiledAsSanction := len(programmes) > 0 || says[counterSanctioned] || says[linked]
+		if says[penalised] && isFiledAsSanction && !isFrozen {
 			return penalty
 		}
 		return asListed

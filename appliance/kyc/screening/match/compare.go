@@ -65,7 +65,7 @@ func (ix *Index) compare(s *scratch, asked *queryName, alias int32, q *Query, sa
 	defer func() { s.parts = h.Parts[:0] }()
 	h.Weak = e.Names[h.Alias].Weak
 	identical := sameWords || (a.isComplete() && !a.inexact)
-	inside := a.isInside(q.Kind, e.Kind)
+	inside := ix.isInside(&a, q.Kind, e.Kind)
 	if a.bits < minNameBits && !identical && !inside {
 		return Hit{Parts: h.Parts}
 	}

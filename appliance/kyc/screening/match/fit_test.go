@@ -44,6 +44,9 @@ func TestNameAlone(t *testing.T) {
 		{p, "William Fothergill", "Bill Fothergill", true},
 		{p, "William Fothergill", "Wiliam Fothergil", true},
 		{p, "AZHAR, Abdul Rauf", "Abdul Azhar", true},
+		{p, "MAJEED, Abdul", "Abdulmajeed", true},
+		{p, "HADI, Abdul", "Abdulhadi Abdulhadi", true},
+		{p, "RAUF, Hafiz Abdur", "Hafiz Abdurrauf", true},
 		{p, "Bashar al-Assad", "بشار الأسد", true},
 		{p, "Xi Jinping", "习近平", true},
 		{p, "Do Van Ba", "Do Van Ba", true},
@@ -149,6 +152,16 @@ func TestAmongSimilarEntries(t *testing.T) {
 			t.Errorf("%q against %q among %d: %+v", c.asked, c.listed, c.n, h)
 		}
 	}
+}
+
+func TestOneWordInsideANameOfUnknownKind(t *testing.T) {
+	firm := person("1", nil, "KALASHNIKOV")
+	firm.Kind = list.Organisation
+	q := match.Query{Names: []string{"Kalashnikov Reisen Berlin"}}
+	h := searchAlone(t, q, firm)
+	assert.True(t, h.Alerts(match.Alert), "an alert for a word that only a firm has")
+	h = searchAlone(t, q, firm, person("2", nil, "KALASHNIKOV, Oleg"))
+	assert.False(t, h.Alerts(match.Alert), "an alert for a surname")
 }
 
 func TestLabelledNumbers(t *testing.T) {

@@ -14,8 +14,10 @@ import (
 const distinctLetters = 8
 
 // isInside reports whether the query has all of a listed organisation's words together, and further ones around them.
-func (a *alignment) isInside(asked, listed list.Kind) bool {
-	if a.asked.person || a.onlyAsked == 0 || a.onlyListed > 0 || a.conflicts > 0 || a.doubtful || a.typos+a.slips+a.vague > 0 {
+func (ix *Index) isInside(a *alignment, asked, listed list.Kind) bool {
+	isLonger := a.onlyAsked > 0 && a.onlyListed == 0
+	isClean := !a.doubtful && a.conflicts+a.typos+a.slips+a.vague == 0
+	if a.asked.person || !isLonger || !isClean {
 		return false
 	}
 	var paired []bool // of the query's identifying words
@@ -33,11 +35,22 @@ func (a *alignment) isInside(asked, listed list.Kind) bool {
 
 	// One word is also part of many a person's name, and many ships have a given name.
 	isFirm := slices.ContainsFunc(a.asked.words, func(w word.Word) bool { return w.Kind == word.Form || w.Kind == word.Generic })
-	if asked != listed && (listed != list.Organisation || !(isFirm || a.namesBranch())) {
-		return false
-	}
 	name := a.listed[slices.IndexFunc(a.roles, identifies)]
-	return len(name.Text) >= distinctLetters || (!a.inexact && (a.namesBranch() || a.isVerbatim()))
+	isDistinct := len(name.Text) >= distinctLetters
+	switch {
+	case asked == listed, listed == list.Organisation && (isFirm || a.namesBranch()):
+		return isDistinct || (!a.inexact && (a.namesBranch() || a.isVerbatim()))
+	case listed == list.Organisation:
+		mayBeSurname := (a.lacksFirst && a.onlyAsked == 1) || ix.isPersonalName(name)
+		return isDistinct && !a.inexact && !mayBeSurname
+	}
+	return false
+}
+
+// isPersonalName reports whether a listed person has this word in a name.
+func (ix *Index) isPersonalName(w *word.Word) bool {
+	id, _ := ix.vocabulary.Find(word.Text{Latin: w.Text, Loose: w.Loose})
+	return slices.ContainsFunc(ix.postings.lookup(id), func(a int32) bool { return ix.entries[ix.aliases[a].entry].isPerson() })
 }
 
 // isVerbatim reports whether the query has every listed word in its place, legal forms included. A bare acronym does not count.
@@ -68,7 +81,8 @@ func (a *alignment) namesBranch() bool {
 // below Alert. A firm's branches make its name frequent on a list, so a branch alerts unless the name has only generic words.
 func (a *alignment) judgeInside(fit int32) int32 {
 	bits := fit + min(fit, nothingLeft) + int32(a.onlyAsked)*moreAsked
-	if !a.inexact && slices.Contains(a.roles, word.Name) && (a.namesBranch() || (a.pairs > 2 && a.isVerbatim())) {
+	isPart := a.namesBranch() || (a.pairs > 2 && a.isVerbatim())
+	if isPart && !a.inexact && slices.Contains(a.roles, word.Name) {
 		return max(bits, leastAlerting-(allFit-fit)-a.bits)
 	}
 	return bits

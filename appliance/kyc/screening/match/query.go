@@ -40,7 +40,8 @@ func (ix *Index) needsReading(kind list.Kind, person bool) bool {
 func (ix *Index) parseName(name string, read reading, person bool) queryName {
 	q := queryName{person: person, style: read.style}
 	texts := read.words
-	if person && len(texts) == 1 && !texts[0].Loose && len(texts[0].Latin) > 5 && strings.HasPrefix(texts[0].Latin, servant) && len(strings.Fields(name)) > 1 {
+	wasJoined := len(texts) == 1 && isServant(texts[0]) && len(strings.Fields(name)) > 1
+	if person && wasJoined && !texts[0].Loose && len(texts[0].Latin) > 5 {
 		// In Abdul Azhar, the second word may be the surname, after half of a given name such as Abdul Rauf.
 		texts = []word.Text{{Latin: servant}, {Latin: texts[0].Latin[len(servant):]}}
 	}

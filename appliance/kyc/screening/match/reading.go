@@ -35,10 +35,26 @@ func readingsOf(r *word.Reader, name string, person bool) []reading {
 	return []reading{{words, normalised | plain}}
 }
 
-// listedReadingsOf adds to the readings of a person's name those of an MRZ, which drops dots and digits, writes Ü as UE, and cuts a
-// long name. These have no style, so only the same words find them.
+// askedReadingsOf adds to the readings of a doubled word that word alone, because a person with one name has it in both fields of a form.
+func askedReadingsOf(r *word.Reader, name string, person bool) []reading {
+	all := readingsOf(r, name, person)
+	if words := all[0].words; person && len(words) == 2 && words[0] == words[1] {
+		all = append(all, reading{words[:1], all[0].style})
+	}
+	return all
+}
+
+// listedReadingsOf adds to the readings of a person's name its spoken order, and those of an MRZ, which drops dots and digits, writes Ü
+// as UE, and cuts a long name. An MRZ's readings have no style, so only the same words find them.
 func listedReadingsOf(r *word.Reader, name string, person bool) []reading {
 	all := readingsOf(r, name, person)
+	if surname, given, found := strings.Cut(name, ","); found && person && slices.ContainsFunc(all[0].words, isServant) {
+		// In MAJEED, Abdul, the two halves of one name meet only in the spoken order.
+		spoken := r.Normalise(r.SplitPlain(given+" "+surname), person)
+		if !haveSameWords(spoken, all[0].words) {
+			all = append(all, reading{spoken, normalised})
+		}
+	}
 	isChanged := func(c rune) bool {
 		return c > unicode.MaxASCII || !(unicode.IsLetter(c) || strings.ContainsRune(" ,-'", c))
 	}
@@ -57,6 +73,8 @@ func listedReadingsOf(r *word.Reader, name string, person bool) []reading {
 	}
 	return all
 }
+
+func isServant(t word.Text) bool { return strings.HasPrefix(t.Latin, servant) }
 
 func haveSameWords(a, b []word.Text) bool {
 	byText := func(x, y word.Text) int { return cmp.Compare(x.Latin, y.Latin) }

@@ -54,7 +54,7 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 			if !ix.needsReading(q.Kind, person) {
 				continue
 			}
-			for _, read := range readingsOf(ix.vocabulary.Reader, name, person) {
+			for _, read := range askedReadingsOf(ix.vocabulary.Reader, name, person) {
 				asked := ix.parseName(name, read, person)
 				ix.lookupName(s, &asked, known)
 				ix.compareAll(s, &asked, &q, ix.findIdentical(&q, read.words, person), func(a alias, h Hit) {
