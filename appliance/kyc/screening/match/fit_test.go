@@ -154,7 +154,7 @@ func TestAmongSimilarEntries(t *testing.T) {
 	}
 }
 
-func TestOneWordInsideANameOfUnknownKind(t *testing.T) {
+func TestInsideANameOfUnknownKind(t *testing.T) {
 	firm := person("1", nil, "KALASHNIKOV")
 	firm.Kind = list.Organisation
 	q := match.Query{Names: []string{"Kalashnikov Reisen Berlin"}}
@@ -162,6 +162,10 @@ func TestOneWordInsideANameOfUnknownKind(t *testing.T) {
 	assert.True(t, h.Alerts(match.Alert), "an alert for a word that only a firm has")
 	h = searchAlone(t, q, firm, person("2", nil, "KALASHNIKOV, Oleg"))
 	assert.False(t, h.Alerts(match.Alert), "an alert for a surname")
+
+	firm.Names[0].Text, q.Names = "ABD AL KARIM", []string{"Hisham Abd al-Karim Jamal al-Baghdadi"}
+	h = searchAlone(t, q, firm, person("2", nil, "TAHIR, Abd al-Karim"))
+	assert.False(t, h.Alerts(match.Alert), "an alert for a firm that is named after a person")
 }
 
 func TestLabelledNumbers(t *testing.T) {

@@ -29,28 +29,38 @@ func (ix *Index) isInside(a *alignment, asked, listed list.Kind) bool {
 	if first := slices.Index(paired, true); first < 0 || slices.Contains(slices.Compact(paired[first:])[1:], true) {
 		return false
 	}
+
+	// A query of unknown kind is usually a person, and many firms and ships are named after one.
+	isFirm := a.namesBranch() || slices.ContainsFunc(a.asked.words, func(w word.Word) bool { return w.Kind == word.Form || w.Kind == word.Generic })
+	mayBePerson := asked == "" && !isFirm
+	if mayBePerson && (a.inexact || !ix.hasImpersonalWord(a)) {
+		return false
+	}
 	if a.pairs > 1 {
 		return true
 	}
 
-	// One word is also part of many a person's name, and many ships have a given name.
-	isFirm := slices.ContainsFunc(a.asked.words, func(w word.Word) bool { return w.Kind == word.Form || w.Kind == word.Generic })
-	name := a.listed[slices.IndexFunc(a.roles, identifies)]
-	isDistinct := len(name.Text) >= distinctLetters
+	isDistinct := len(a.listed[slices.IndexFunc(a.roles, identifies)].Text) >= distinctLetters
 	switch {
-	case asked == listed, listed == list.Organisation && (isFirm || a.namesBranch()):
-		return isDistinct || (!a.inexact && (a.namesBranch() || a.isVerbatim()))
-	case listed == list.Organisation:
-		mayBeSurname := (a.lacksFirst && a.onlyAsked == 1) || ix.isPersonalName(name)
-		return isDistinct && !a.inexact && !mayBeSurname
+	case asked != listed && listed != list.Organisation:
+		return false
+	case mayBePerson:
+		isSurname := a.lacksFirst && a.onlyAsked == 1
+		return isDistinct && !isSurname
 	}
-	return false
+	return isDistinct || (!a.inexact && (a.namesBranch() || a.isVerbatim()))
 }
 
-// isPersonalName reports whether a listed person has this word in a name.
-func (ix *Index) isPersonalName(w *word.Word) bool {
-	id, _ := ix.vocabulary.Find(word.Text{Latin: w.Text, Loose: w.Loose})
-	return slices.ContainsFunc(ix.postings.lookup(id), func(a int32) bool { return ix.entries[ix.aliases[a].entry].isPerson() })
+// hasImpersonalWord reports whether the listed name has an identifying word that is in the name of no listed person.
+func (ix *Index) hasImpersonalWord(a *alignment) bool {
+	for j, w := range a.listed {
+		id, _ := ix.vocabulary.Find(word.Text{Latin: w.Text, Loose: w.Loose})
+		isPersonal := slices.ContainsFunc(ix.postings.lookup(id), func(of int32) bool { return ix.entries[ix.aliases[of].entry].isPerson() })
+		if identifies(a.roles[j]) && !isPersonal {
+			return true
+		}
+	}
+	return false
 }
 
 // isVerbatim reports whether the query has every listed word in its place, legal forms included. A bare acronym does not count.
