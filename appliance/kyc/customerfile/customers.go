@@ -117,6 +117,7 @@ type customerReader struct {
 	now     time.Time
 	likely  []string // the row of a workbook that looks most like a header
 
+	padded        map[string]int // with Unique, the index in all of a reference that begins with 0, by what follows the zeros
 	numbers       numberSigns
 	checkRowCount func() error
 
@@ -163,7 +164,7 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 			Countries: country.NewNames(),
 			Dates:     party.DateReader{Order: order},
 		}
-		r := &customerReader{Options: o, own: own, fieldOf: o.Mapping.Over(usual), first: map[string]int{}, now: now}
+		r := &customerReader{Options: o, own: own, fieldOf: o.Mapping.Over(usual), first: map[string]int{}, padded: map[string]int{}, now: now}
 		r.bad, r.numbered = map[int]BadRow{}, numbered
 		r.checkRowCount = countOnce
 		r.numbers.areMeant = areNumbersMeant
@@ -357,6 +358,7 @@ func (r *customerReader) checkUnique(c *Customer) {
 	if !r.Unique || r.History || c.Reference == "" {
 		return
 	}
+	r.checkPadding(c)
 	reference := norm.NFC.String(c.Reference)
 	i, taken := r.first[reference]
 	if !taken {
@@ -376,8 +378,8 @@ func (r *customerReader) inspect(c *Customer) {
 	} else {
 		r.checkReference(c)
 	}
-	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, isInvisible) {
-		r.own.Report("the reference %.40q must have at most %d characters, on one line, and no invisible ones", c.Reference, maxReference)
+	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, party.IsUnloggable) {
+		r.own.Report("the reference %.40q must have at most %d characters, on one line, and no control characters", c.Reference, maxReference)
 	}
 	if len(c.Names)+len(c.Parties)+len(c.Births)+len(c.Nationalities)+len(c.Documents) > maxCustomerValues {
 		r.own.Report("the row has more than %d names, dates, nationalities and documents", maxCustomerValues)

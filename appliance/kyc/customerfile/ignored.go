@@ -2,6 +2,7 @@ package customerfile
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ var (
 	// plainHeader matches the party.WordKey of what sorts customers into groups, and is no status.
 	plainHeader = regexp.MustCompile(`sex|gender|geschlecht|title|salutation|anrede|langu|sprache|region|^state$|province|county|office|agency|agence|` +
 		`channel|^source|system|group|category|occupation|profession|beruf|job|industry|sector|advis|berater|risk|rating|^age|year|place|` +
-		`document|selfie|photo|position|note|remark|comment|bemerk|notiz`)
+		`document|selfie|photo|position|note|remark|comment|bemerk|notiz|marketing|newsletter|optin|online|w[ae]+hrung|sucursal|costcent|^tier$`)
 )
 
 // maxCodes is the number of different values above which a column is taken for free text.
@@ -34,8 +35,8 @@ const maxCodes = 20
 
 // ignoredCells is what the cells of an ignored column show.
 type ignoredCells struct {
-	refusal string   // the first that calls a person rejected, a fraud or only an applicant
-	codes   []string // the different ones, including the empty cell; one more than maxCodes in free text
+	hasRefusal bool     // one calls a person rejected, a fraud or only an applicant
+	codes      []string // the different ones, including the empty cell; one more than maxCodes in free text
 }
 
 // SeemsToHold returns the field status, closed, fraud or pep if an ignored column's header or cells suggest it, and "" otherwise.
@@ -44,7 +45,7 @@ func (s *Survey) SeemsToHold(c table.Column) string {
 	switch {
 	case c.Field != "" || c.Header == ProblemColumn:
 		return ""
-	case cells != nil && cells.refusal != "":
+	case cells != nil && cells.hasRefusal:
 		return "status"
 	case personalHeader.MatchString(c.Header):
 		return ""
@@ -62,26 +63,29 @@ func (s *Survey) SeemsToHold(c table.Column) string {
 	return ""
 }
 
-// DoubtfulCell returns a cell of an ignored column that may mean that a person has never been a customer, or is a fraud.
-func (s *Survey) DoubtfulCell(c table.Column) (string, bool) {
+// MayExclude reports whether a cell of an ignored column may mean that a person has never been a customer, or is a fraud.
+func (s *Survey) MayExclude(c table.Column) bool {
 	field, cells := s.SeemsToHold(c), s.ignored[c.Header]
 	if cells == nil || (field != "status" && field != "fraud") {
-		return "", false
+		return false
 	}
-	if cells.refusal != "" {
-		return cells.refusal, true
-	}
-	for _, cell := range cells.codes {
+	return cells.hasRefusal || slices.ContainsFunc(cells.codes, func(cell string) bool {
 		key := party.WordKey(cell)
-		isHarmless := cell == "" || slices.Contains([]string{StatusCustomer, StatusFormer, Approved}, statusOfWord(key))
 		if field == "fraud" {
-			isHarmless = flagOfWord(field, cmp.Or(key, cell)) == No
+			return flagOfWord(field, cmp.Or(key, cell)) != No
 		}
-		if !isHarmless {
-			return cell, true
-		}
+		return cell != "" && !slices.Contains([]string{StatusCustomer, StatusFormer, Approved}, statusOfWord(key))
+	})
+}
+
+// SetAsideFlags returns the flags that set columns aside, as many as a message has room for.
+func SetAsideFlags(headers []string) string {
+	const most = 12
+	var flags []string
+	for _, header := range headers[:min(len(headers), most)] {
+		flags = append(flags, fmt.Sprintf("--column %.80q", header+"="))
 	}
-	return "", false
+	return strings.Join(flags, " ")
 }
 
 func isKnownHeader(key string) bool {
@@ -110,15 +114,13 @@ func (r *customerReader) noteIgnored() {
 			r.Survey.ignored[c.Header] = cells
 		}
 		cell := strings.TrimSpace(r.cells[i])
-		if cells.refusal != "" || slices.Contains(cells.codes, cell) {
+		if cells.hasRefusal || slices.Contains(cells.codes, cell) {
 			continue
 		}
 		if len(cells.codes) <= maxCodes && !r.Pilot { // a pilot makes nobody a customer
 			cells.codes = append(cells.codes, strings.Clone(cell))
 		}
-		if isRefusal(cell) {
-			cells.refusal = strings.Clone(cell)
-		}
+		cells.hasRefusal = isRefusal(cell)
 	}
 }
 

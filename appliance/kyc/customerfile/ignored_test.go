@@ -34,7 +34,6 @@ func TestColumnsThatMayExcludeAPerson(t *testing.T) {
 		var s customerfile.Survey
 		_, err := customerfile.Read(t.Context(), "c.csv", []byte(text), customerfile.Options{Survey: &s}, midnight(2026, 1, 1))
 		require.NoError(t, err, "reading %q", column)
-		_, got := s.DoubtfulCell(s.Columns[1])
-		assert.Equal(t, want, got, "doubt about %q", column)
+		assert.Equal(t, want, s.MayExclude(s.Columns[1]), "doubt about %q", column)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode"
 
-	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
 )
 
@@ -37,8 +36,8 @@ type numberSigns struct {
 
 // checkReference refuses a reference that a spreadsheet has formatted, and counts one that may have been.
 func (r *customerReader) checkReference(c *Customer) {
-	isLocal := hasLocalDigits(c.Reference)
-	if r.Pilot || !(isLocal || strings.ContainsAny(c.Reference, ".,'’= \u00a0\u202f")) { // a pilot stores no customer
+	isLocal, hasMark := hasLocalDigits(c.Reference), strings.ContainsFunc(c.Reference, isInvisible)
+	if r.Pilot || !(isLocal || hasMark || strings.ContainsAny(c.Reference, ".,'’= \u00a0\u202f")) { // a pilot stores no customer
 		return
 	}
 	field := "reference"
@@ -51,6 +50,9 @@ func (r *customerReader) checkReference(c *Customer) {
 
 	signs, isFormatted := &r.numbers, isLocal || formattedReference.MatchString(c.Reference)
 	switch {
+	case hasMark:
+		r.own.Report("the reference %+.40q has an invisible character: remove it, or, if your sessions have it too, end the column's header with %s",
+			c.Reference, verbatimRemark)
 	case groupedReference.MatchString(c.Reference), isFormatted && signs.areMeant:
 		if signs.doubtful++; signs.doubtful == 1 {
 			signs.first = fmt.Sprintf("%.40q in line %d", c.Reference, c.Line)
@@ -64,6 +66,19 @@ func (r *customerReader) checkReference(c *Customer) {
 	}
 }
 
+// checkPadding reports a customer whom an earlier row has under the same reference with other leading zeros.
+func (r *customerReader) checkPadding(c *Customer) {
+	bare := strings.TrimLeft(c.Reference, "0")
+	i, found := r.padded[bare]
+	if bare != c.Reference && !found {
+		r.padded[bare] = len(r.all)
+		i, found = r.first[bare]
+	}
+	if found && r.all[i].Reference != c.Reference && slices.Equal(r.all[i].Names, c.Names) {
+		r.own.Report("line %d has this name under the reference %.40q, with other leading zeros: keep one row", r.all[i].Line, r.all[i].Reference)
+	}
+}
+
 // hasLocalDigits reports whether a reference is a number in the digits of another script, as a spreadsheet writes it in some countries.
 func hasLocalDigits(reference string) bool {
 	return strings.TrimFunc(reference, unicode.IsDigit) == "" && strings.Trim(reference, "0123456789") != ""
@@ -71,7 +86,7 @@ func hasLocalDigits(reference string) bool {
 
 // isInvisible reports whether a character would make two references differ that look the same. Some scripts need the joiners.
 func isInvisible(c rune) bool {
-	return party.IsUnloggable(c) || (unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c))
+	return unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c)
 }
 
 func (s *numberSigns) warnings() []string {

@@ -52,6 +52,13 @@ func TestReferenceWithAnInvisibleMarkIsRefused(t *testing.T) {
 	assert.Contains(t, problem, "invisible", "the problem")
 }
 
+func TestOneNameUnderTwoPaddingsIsRefused(t *testing.T) {
+	for rows, want := range map[string]bool{"00603,Ole Rusk\n603,Ole Rusk": true, "603,Ole Rusk\n0603,Ole Rusk": true, "603,Ole Rusk\n0603,Bo Lind": false} {
+		_, err := customerfile.Read(t.Context(), "c.csv", []byte("reference,name\n"+rows+"\n"), customerfile.Options{Unique: true}, midnight(2026, 1, 1))
+		assert.Equal(t, want, strings.Contains(fmt.Sprint(err), "leading zeros"), "the refusal of %q: %v", rows, err)
+	}
+}
+
 func TestKYCStatusIsRead(t *testing.T) {
 	c, problem := readOne(t, "name,KYC Status\nAnna Berg,Rejected\n", customerfile.Options{})
 	require.Empty(t, problem, "the problem")

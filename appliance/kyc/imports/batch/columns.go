@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
 )
@@ -44,14 +45,17 @@ func (r *Run) isIgnoredStatus(c table.Column) bool {
 
 // checkIgnored refuses to monitor a file in which a column that nobody has set aside may say that a person is no customer.
 func (r *Run) checkIgnored(m *table.Mapping) error {
+	var doubtful []string
 	for _, c := range r.survey.Columns {
-		_, isSetAside := m.Lookup(c.Header)
-		if cell, isDoubtful := r.survey.DoubtfulCell(c); isDoubtful && !isSetAside {
-			return &table.Error{File: r.name, Err: table.Errorf("the column %.40q says %.40q, but every row would be monitored as a customer: "+
-				"use 'gatehouse customers import', or remove those rows, or, if it is no status, set it aside with --column %q", c.Header, cell, c.Header+"=")}
+		if _, isSetAside := m.Lookup(c.Header); !isSetAside && r.survey.MayExclude(c) {
+			doubtful = append(doubtful, c.Header)
 		}
 	}
-	return nil
+	if len(doubtful) == 0 {
+		return nil
+	}
+	return &table.Error{File: r.name, Err: table.Errorf("every row would be monitored as a customer, but an ignored column may say who is none: "+
+		"read it with 'gatehouse customers import', or, if all are customers, set it aside with %s", customerfile.SetAsideFlags(doubtful))}
 }
 
 // Warnings returns the signs that the file was not read as its author meant. Call it after Start.

@@ -55,6 +55,9 @@ func (in *intake) lookUpRow(v *state.View, c *Row) error {
 		return err
 	}
 	in.noteErasure(v, c, c.index)
+	if c.subject != nil && c.record == nil {
+		c.isUnaccepted = in.hasApplication(v, c.subject.Id)
+	}
 	if c.Reference == "" || c.EarlierReference == "" {
 		return in.lookUpPaddings(v, c)
 	}
@@ -66,12 +69,23 @@ func (in *intake) lookUpRow(v *state.View, c *Row) error {
 	if earlier.record == nil || earlier.subject.Id == c.subject.GetId() {
 		return nil
 	}
-	if err := in.followEarlier(v, c, earlier, fmt.Sprintf("release 0.6.0 read this reference as %q", c.EarlierReference), person.ChangedIdentity); err != nil {
+	kept, err := in.identitiesOf(earlier)
+	if err != nil || person.Differ(measurement.IdentitiesOf(queryOf(c.Customer)), kept) == person.OtherIdentity {
 		return err
 	}
+	in.followEarlier(v, c, earlier, fmt.Sprintf("release 0.6.0 read this reference as %q", c.EarlierReference), len(kept) > 0)
 	// A bank that has sessions under the earlier reference expects it in answers and webhooks.
 	c.earlier.isReplaced = c.earlier.addsReference && len(v.SubjectSessionIDs(in.caller.Tenant, earlier.subject.Id, 2)) == 1
 	return nil
+}
+
+// hasApplication reports whether an import has called a subject rejected, a fraud or only an applicant.
+func (in *intake) hasApplication(v *state.View, subject string) bool {
+	const enough = 100 // a person has few sessions
+	return slices.ContainsFunc(v.SubjectSessionIDs(in.caller.Tenant, subject, enough), func(id string) bool {
+		s, err := v.Session(in.caller.Tenant, id)
+		return err == nil && s.GetImported().GetApplication()
+	})
 }
 
 // lookUpPaddings finds a customer who is not on file under the row's number, but under the same with more or fewer leading zeros,
@@ -89,14 +103,36 @@ func (in *intake) lookUpPaddings(v *state.View, c *Row) error {
 		if err != nil {
 			return err
 		}
-		if padded.subject == nil {
+		if in.noteErasure(v, c, padded.index); padded.subject == nil {
 			continue
 		}
-		if err := in.followEarlier(v, c, padded, fmt.Sprintf("with other leading zeros, this reference is %q", other), person.SameIdentity); err != nil {
+		kept, err := in.identitiesOf(padded)
+		if err != nil {
 			return err
+		}
+		own := measurement.IdentitiesOf(queryOf(c.Customer))
+		if person.Differ(own, kept) != person.OtherIdentity {
+			isSame := slices.ContainsFunc(own, func(i person.Identity) bool { return i.Birth != "" && slices.Contains(kept, i) })
+			in.followEarlier(v, c, padded, fmt.Sprintf("with other leading zeros, this reference is %q", other), isSame)
 		}
 	}
 	return nil
+}
+
+// identitiesOf returns who a file has first said a customer is, or nothing if no file has, or that cannot be read.
+func (in *intake) identitiesOf(f onFile) ([]person.Identity, error) {
+	if f.record == nil {
+		return nil, nil
+	}
+	u, err := in.tenant.Subject(f.subject.Id, f.subject.Key)
+	if err != nil {
+		return nil, err
+	}
+	var all []person.Identity
+	if kept, err := screening.OpenIdentities(u, f.record.Id, f.sealed); err == nil {
+		all = measurement.IdentitiesOf(records.FirstRow(kept))
+	}
+	return all, nil
 }
 
 func (in *intake) findByReference(v *state.View, reference string) (onFile, error) {
@@ -142,26 +178,16 @@ func (in *intake) noteErasure(v *state.View, c *Row, index []byte) {
 	}
 }
 
-// followEarlier makes a row the customer who is monitored under another form of its reference, unless their identities differ by more
-// than is allowed, or the row's own reference has a customer. Two subjects are never joined on the word of a file.
-func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile, read string, allowed person.Difference) error {
-	u, err := in.tenant.Subject(earlier.subject.Id, earlier.subject.Key)
-	if err != nil {
-		return err
-	}
-	kept, err := screening.OpenIdentities(u, earlier.record.GetId(), earlier.sealed)
-	isReadable := err == nil && earlier.record != nil
-	if isReadable && person.Differ(measurement.IdentitiesOf(queryOf(c.Customer)), measurement.IdentitiesOf(records.FirstRow(kept))) > allowed {
-		return nil
-	}
-
+// followEarlier makes a row the customer who is on file under another form of its reference. If they may be two people, or the row's own
+// reference has a customer, it only leaves a note. Two subjects are never joined on the word of a file.
+func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile, read string, isSame bool) {
 	switch isLinked := c.subject != nil && slices.Contains(v.LinkedSubjects(in.caller.Tenant, c.subject.Id), earlier.subject.Id); {
 	case isLinked && c.record != nil:
-		return nil
+		return
 	case isLinked:
-	case c.subject != nil || !isReadable:
-		c.earlier.note = fmt.Sprintf("%s, which is on file too, as %s: if that is the same person, end one monitoring", read, earlier.subject.Id)
-		return nil
+	case c.subject != nil || !isSame:
+		c.earlier.note = fmt.Sprintf("%s, which is on file too, as %s: check whether that is the same person", read, earlier.subject.Id)
+		return
 	default:
 		c.earlier.note = read + ", under which the customer is on file"
 		c.earlier.addsReference = v.CanAddReference(earlier.subject)
@@ -171,5 +197,4 @@ func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile, read stri
 	}
 	earlier.index = c.index
 	c.onFile = earlier
-	return nil
 }

@@ -47,11 +47,16 @@ func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
 
 func TestLeadingZerosMakeNoSecondCustomer(t *testing.T) {
 	b := newBank(t)
-	subject := b.screen("reference,name\n00418,Annelie Barkhuizen\n", true)[0]["subject"]
+	monitor := func(row string) map[string]string { return b.screen("reference,name,birth_date\n"+row+"\n", true)[0] }
+	subject := monitor("00418,Annelie Barkhuizen,1970-02-03")["subject"]
 	for _, reference := range []string{"418", "0000418", "418"} {
-		b.want(b.screen("reference,name\n"+reference+",Annelie Barkhuizen\n", true), "subject", subject)
+		assert.Equal(t, subject, monitor(reference + ",Annelie Barkhuizen,1970-02-03")["subject"], "the subject of %s", reference)
 	}
-	assert.NotEqual(t, subject, b.screen("reference,name\n0418,Otto Specimen\n", true)[0]["subject"], "the subject of another person")
+	for row, hasNote := range map[string]bool{"0418,Otto Specimen,1980-01-02": false, "000418,Annelie Maria Barkhuizen,": true} {
+		got := monitor(row)
+		assert.NotEqual(t, subject, got["subject"], "the subject of %s", row)
+		assert.Equal(t, hasNote, strings.Contains(got["note"], "leading zeros"), "the note on %s: %s", row, got["note"])
+	}
 }
 
 func TestUnknownStatusIsNotMonitored(t *testing.T) {

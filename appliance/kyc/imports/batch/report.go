@@ -157,6 +157,7 @@ func (c *Row) note() string {
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
 	add(c.keepsIdentity, "the customer keeps the identity on file; if that is wrong, end their monitoring and import the row with a picture")
 	add(c.earlier.note != "", c.earlier.note)
+	add(c.isUnaccepted, "an import has this person as rejected or only an applicant: check that they are a customer")
 	add(c.erased != nil && c.isNew, "a customer with this reference was erased during an import: check that you may keep this one")
 	add(c.hasFinding && c.result.Alerts() == 0, "a finding stands against this customer")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")

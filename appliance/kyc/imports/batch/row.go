@@ -36,10 +36,11 @@ type Row struct {
 	in *intake
 
 	onFile
-	result *screening.Result
-	change string // what enrolment did
-	isNew  bool   // it has created the subject
-	caseID string // of the open case
+	isUnaccepted bool // an import has the person as no customer
+	result       *screening.Result
+	change       string // what enrolment did
+	isNew        bool   // it has created the subject
+	caseID       string // of the open case
 
 	erased  []byte // the index of its reference, or of the earlier one, if that was erased during an import
 	earlier earlierReference

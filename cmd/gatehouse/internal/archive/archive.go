@@ -120,11 +120,12 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 		return nil, refusal(r.Name, err, "")
 	}
 
+	isSetAside := func(c table.Column) bool { return given.isIrrelevant(c.Header) || slices.Contains(f.Columns, c) }
 	if err == nil && r.Draft == Never && !r.Pilot {
-		err = f.checkIgnored(survey, given)
+		err = checkIgnored(survey, isSetAside)
 	}
 
-	d := newDraft(survey, given, o.Encoding, file.Pictures)
+	d := newDraft(survey, given, isSetAside, o.Encoding, file.Pictures)
 	file.Warnings = d.questions
 	var writeErr error
 	isNeeded := err != nil || len(d.questions) > 0
@@ -146,15 +147,18 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 
 // checkIgnored refuses to import a file whose status may be in a column that nobody has looked at. A warning would come only after
 // its rejected applicants had become customers.
-func (f *Flags) checkIgnored(s *customerfile.Survey, given *mapping) error {
+func checkIgnored(s *customerfile.Survey, isSetAside func(table.Column) bool) error {
+	var doubtful []string
 	for _, c := range s.Columns {
-		isSetAside := given.isIrrelevant(c.Header) || slices.Contains(f.Columns, c)
-		if field := s.SeemsToHold(c); (field == "status" || field == "fraud") && !isSetAside {
-			return fmt.Errorf("the column %.40q is ignored, but may say who is no customer: read it with --column %q, "+
-				"or set it aside with --column %q or as %s in a mapping", c.Header, c.Header+"="+field, c.Header+"=", irrelevant)
+		if field := s.SeemsToHold(c); (field == "status" || field == "fraud") && !isSetAside(c) {
+			doubtful = append(doubtful, c.Header)
 		}
 	}
-	return nil
+	if len(doubtful) == 0 {
+		return nil
+	}
+	return fmt.Errorf("an ignored column may say who is no customer: read it with --column HEADER=status, =outcome or =fraud, "+
+		"or set it aside with %s or as %s in a mapping", customerfile.SetAsideFlags(doubtful), irrelevant)
 }
 
 // options joins the mapping and the flags, which prevail.

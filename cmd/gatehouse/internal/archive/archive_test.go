@@ -169,8 +169,8 @@ func TestImportWaitsForAColumnThatMayBeAStatus(t *testing.T) {
 		_, err := b.Read(t.Context(), Request{Name: "export.csv", Check: func(*customerfile.File) error { return nil }})
 		return err
 	}
-	assert.ErrorContains(t, read("CDD status", "R"), `--column "cdd status=status"`, "by its header")
-	assert.ErrorContains(t, read("Stage", "Declined"), `--column "stage=status"`, "by its cells")
+	assert.ErrorContains(t, read("CDD status", "R"), `--column "cdd status="`, "by its header")
+	assert.ErrorContains(t, read("Stage", "Declined"), `--column "stage="`, "by its cells")
 	assert.NoError(t, read("Marital status", "single"), "a marital status")
 	assert.NoError(t, read("State", "Ohio"), "a part of the address")
 

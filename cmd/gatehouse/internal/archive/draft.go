@@ -31,7 +31,7 @@ type draft struct {
 	questions []string
 }
 
-func newDraft(s *customerfile.Survey, given *mapping, encoding, pictures string) *draft {
+func newDraft(s *customerfile.Survey, given *mapping, isSetAside func(table.Column) bool, encoding, pictures string) *draft {
 	d := &draft{given: given}
 	if encoding != "" && encoding == s.Encoding {
 		d.entries = append(d.entries, entry{
@@ -50,7 +50,7 @@ func newDraft(s *customerfile.Survey, given *mapping, encoding, pictures string)
 			columns = append(columns, c)
 		}
 	}
-	d.addColumns(columns, s)
+	d.addColumns(columns, s, isSetAside)
 	d.addValues(columns, s.Values)
 	d.addDates(columns, s)
 	d.addPaths(s.Paths, pictures)
@@ -73,11 +73,11 @@ func (d *draft) addSection(key, above string, members []entry) {
 	}
 }
 
-func (d *draft) addColumns(columns []table.Column, s *customerfile.Survey) {
+func (d *draft) addColumns(columns []table.Column, s *customerfile.Survey, isSetAside func(table.Column) bool) {
 	var all []entry
 	for _, c := range columns {
 		e := entry{key: c.Header, value: cmp.Or(c.Field, ignore)}
-		if field := s.SeemsToHold(c); field != "" && !d.given.isIrrelevant(c.Header) {
+		if field := s.SeemsToHold(c); field != "" && !isSetAside(c) {
 			if field == "status" {
 				field = "outcome or status"
 			}
