@@ -11,7 +11,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
+	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/store/state"
@@ -105,4 +107,28 @@ func TestLinkedReferencesShareOneRecord(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{*first.Subject}, linked, "the subjects that are linked to the returning customer")
 	assert.Equal(t, first.Subject, b.sendFormatted(b.approveFormatted(emeka)).Subject, "subject")
+}
+
+func TestErasedCustomerStaysErasedWithoutLeadingZeros(t *testing.T) {
+	b := newBank(t)
+	first := b.importOne(emeka.Row("00418"))
+	plan := b.Plan(emeka.Row("418"))
+	open := b.ApproveImport(plan)
+	require.NoError(t, b.Erase(b.sessionOf(first)))
+	got, err := b.SendRow(plan, open, 0)
+	require.NoError(t, err, "importing the row")
+	assert.Equal(t, imports.Erased, got.Result, "result")
+}
+
+func TestMonitoringARejectedApplicantIsNoted(t *testing.T) {
+	b := newBank(t)
+	b.importOne(emeka.Row("a-1").As(customerfile.StatusRejected))
+	run, err := b.Batch.Read(t.Context(), b.Officer, "customers.csv", strings.NewReader("reference,name\na-1,"+emeka.Name()+"\n"))
+	require.NoError(t, err)
+	defer run.Close()
+	require.NoError(t, run.Parse(t.Context(), batch.Options{}))
+	require.NoError(t, run.Start(t.Context()))
+	var out strings.Builder
+	require.NoError(t, run.Write(t.Context(), &out))
+	assert.Contains(t, out.String(), "has this person as rejected", "the result")
 }
