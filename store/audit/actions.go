@@ -489,7 +489,7 @@ var actionDescriptions = []actionDescription{
 	{action: SubjectUnlock, text: "a customer was allowed to try re-authentication again", since: 5, category: CategoryReview},
 	{action: TemplateDelete, text: "a face template was deleted", category: CategoryDeletion},
 	{action: TemplateEnrol, text: "a face template was enrolled"},
-	{action: TemplateRecompute, text: "stored selfies were read to compute their templates for another model pack", since: 5},
+	{action: TemplateRecompute, text: "stored pictures were read to compute templates for another model pack, or means of selfie and portrait", since: 5},
 	{action: TenantChange, text: "the settings of a tenant were changed"},
 	{action: TenantCreate, text: "a tenant was created"},
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},

@@ -230,6 +230,7 @@ const (
 	Type_REJECT_PROPOSAL         Type = 500 // a command that awaits a second person is dropped
 	Type_HAND_IN                 Type = 620 // what staff have gathered at the counter, all or nothing
 	Type_DISCARD_LIST            Type = 621 // the version that waits
+	Type_ADD_MEANS               Type = 640 // some stored faces get the mean of selfie and portrait
 	Type_GO_LIVE                 Type = 540 // a tenant has met the conditions for its first real person
 	Type_SCREEN_ELSEWHERE        Type = 541 // whether the bank screens in another system
 	Type_GRANT_PERMIT            Type = 560 // one person may add a slot, or change a tenant's key
@@ -386,6 +387,7 @@ var (
 		500: "REJECT_PROPOSAL",
 		620: "HAND_IN",
 		621: "DISCARD_LIST",
+		640: "ADD_MEANS",
 		540: "GO_LIVE",
 		541: "SCREEN_ELSEWHERE",
 		560: "GRANT_PERMIT",
@@ -539,6 +541,7 @@ var (
 		"REJECT_PROPOSAL":         500,
 		"HAND_IN":                 620,
 		"DISCARD_LIST":            621,
+		"ADD_MEANS":               640,
 		"GO_LIVE":                 540,
 		"SCREEN_ELSEWHERE":        541,
 		"GRANT_PERMIT":            560,
@@ -13958,6 +13961,7 @@ type Template struct {
 	Second        *Embedding             `protobuf:"bytes,7,opt,name=second,proto3" json:"second,omitempty"`                         // the same face by the other pack of a model migration
 	NoPicture     uint64                 `protobuf:"varint,8,opt,name=no_picture,json=noPicture,proto3" json:"no_picture,omitempty"` // id of the migration that found no picture to recompute it from; set by the state
 	Shown         []byte                 `protobuf:"bytes,9,opt,name=shown,proto3" json:"shown,omitempty"`                           // of an undecided attempt: JSON, sealed: the identity that its document has, if that was read for certain
+	Means         []*Mean                `protobuf:"bytes,10,rep,name=means,proto3" json:"means,omitempty"`                          // at most one for each of its models
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14055,6 +14059,162 @@ func (x *Template) GetShown() []byte {
 	return nil
 }
 
+func (x *Template) GetMeans() []*Mean {
+	if x != nil {
+		return x.Means
+	}
+	return nil
+}
+
+// Mean is the mean of a face's template and that of its document's portrait. Only the search for duplicates uses it.
+type Mean struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Model         string                 `protobuf:"bytes,1,opt,name=model,proto3" json:"model,omitempty"`
+	Sealed        []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"` // float32, little-endian; empty: no portrait matches the face
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Mean) Reset() {
+	*x = Mean{}
+	mi := &file_command_proto_msgTypes[181]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Mean) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Mean) ProtoMessage() {}
+
+func (x *Mean) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[181]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Mean.ProtoReflect.Descriptor instead.
+func (*Mean) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{181}
+}
+
+func (x *Mean) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
+}
+
+func (x *Mean) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+type AddMeans struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Faces         []*FaceMeans           `protobuf:"bytes,1,rep,name=faces,proto3" json:"faces,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddMeans) Reset() {
+	*x = AddMeans{}
+	mi := &file_command_proto_msgTypes[182]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddMeans) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddMeans) ProtoMessage() {}
+
+func (x *AddMeans) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[182]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddMeans.ProtoReflect.Descriptor instead.
+func (*AddMeans) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{182}
+}
+
+func (x *AddMeans) GetFaces() []*FaceMeans {
+	if x != nil {
+		return x.Faces
+	}
+	return nil
+}
+
+type FaceMeans struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Enrolled      uint64                 `protobuf:"varint,1,opt,name=enrolled,proto3" json:"enrolled,omitempty"`
+	Means         []*Mean                `protobuf:"bytes,2,rep,name=means,proto3" json:"means,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FaceMeans) Reset() {
+	*x = FaceMeans{}
+	mi := &file_command_proto_msgTypes[183]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FaceMeans) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FaceMeans) ProtoMessage() {}
+
+func (x *FaceMeans) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[183]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FaceMeans.ProtoReflect.Descriptor instead.
+func (*FaceMeans) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{183}
+}
+
+func (x *FaceMeans) GetEnrolled() uint64 {
+	if x != nil {
+		return x.Enrolled
+	}
+	return 0
+}
+
+func (x *FaceMeans) GetMeans() []*Mean {
+	if x != nil {
+		return x.Means
+	}
+	return nil
+}
+
 // RecomputeTemplates holds the outcome for every waiting face of a range of enrolment numbers.
 type RecomputeTemplates struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14068,7 +14228,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14080,7 +14240,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14093,7 +14253,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -14134,7 +14294,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14146,7 +14306,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14159,7 +14319,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -14197,7 +14357,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14209,7 +14369,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14222,7 +14382,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -14301,7 +14461,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14313,7 +14473,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14326,7 +14486,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -14370,7 +14530,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14382,7 +14542,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14395,7 +14555,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -14444,7 +14604,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14456,7 +14616,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14469,7 +14629,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Embedding) GetModel() string {
@@ -14502,7 +14662,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14514,7 +14674,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14527,7 +14687,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ModelPack) GetName() string {
@@ -14590,7 +14750,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14602,7 +14762,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14615,7 +14775,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -14651,7 +14811,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14663,7 +14823,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14676,7 +14836,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -14757,7 +14917,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14769,7 +14929,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14782,7 +14942,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -14840,7 +15000,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14852,7 +15012,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14865,7 +15025,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -14916,7 +15076,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14928,7 +15088,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14941,7 +15101,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -15035,7 +15195,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15047,7 +15207,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15060,7 +15220,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -15108,7 +15268,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15120,7 +15280,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15133,7 +15293,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *TrialCount) GetName() string {
@@ -15165,7 +15325,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15177,7 +15337,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15190,7 +15350,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Trial) GetPair() string {
@@ -15244,13 +15404,14 @@ type Enrolment struct {
 	Model         string                 `protobuf:"bytes,4,opt,name=model,proto3" json:"model,omitempty"`
 	RemovedNs     int64                  `protobuf:"varint,5,opt,name=removed_ns,json=removedNs,proto3" json:"removed_ns,omitempty"` // of a removal: when it was made
 	Second        string                 `protobuf:"bytes,6,opt,name=second,proto3" json:"second,omitempty"`                         // model of the second template
+	HasMeans      bool                   `protobuf:"varint,7,opt,name=has_means,json=hasMeans,proto3" json:"has_means,omitempty"`    // the template has a Mean for each of its models
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15262,7 +15423,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15275,7 +15436,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Enrolment) GetList() string {
@@ -15320,6 +15481,13 @@ func (x *Enrolment) GetSecond() string {
 	return ""
 }
 
+func (x *Enrolment) GetHasMeans() bool {
+	if x != nil {
+		return x.HasMeans
+	}
+	return false
+}
+
 // Blocked is an entry of the blocklist.
 type Blocked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -15338,7 +15506,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15350,7 +15518,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15363,7 +15531,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Blocked) GetId() string {
@@ -15443,7 +15611,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15455,7 +15623,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15468,7 +15636,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -15531,7 +15699,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15543,7 +15711,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15556,7 +15724,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -15620,7 +15788,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15632,7 +15800,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15645,7 +15813,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -15684,7 +15852,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15696,7 +15864,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15709,7 +15877,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -15759,7 +15927,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15771,7 +15939,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15784,7 +15952,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -15815,7 +15983,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15827,7 +15995,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15840,7 +16008,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Invitation) GetId() string {
@@ -15900,7 +16068,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15912,7 +16080,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15925,7 +16093,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Member) GetId() string {
@@ -16032,7 +16200,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16044,7 +16212,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16057,7 +16225,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Location) GetNode() string {
@@ -16112,7 +16280,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16124,7 +16292,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16137,7 +16305,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Webhook) GetId() string {
@@ -16247,7 +16415,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16259,7 +16427,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16272,7 +16440,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -16292,7 +16460,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16304,7 +16472,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16317,7 +16485,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -16363,7 +16531,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16375,7 +16543,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16388,7 +16556,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Notice) GetId() string {
@@ -16539,7 +16707,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16551,7 +16719,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16564,7 +16732,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -16623,7 +16791,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16635,7 +16803,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16648,7 +16816,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -16709,7 +16877,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16721,7 +16889,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16734,7 +16902,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Case) GetTenant() string {
@@ -16905,7 +17073,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16917,7 +17085,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16930,7 +17098,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Step) GetAction() string {
@@ -17070,7 +17238,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17082,7 +17250,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17095,7 +17263,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -17140,7 +17308,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17152,7 +17320,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17165,7 +17333,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *User) GetId() string {
@@ -17316,7 +17484,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17328,7 +17496,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17341,7 +17509,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Login) GetAuthn() string {
@@ -17407,7 +17575,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17419,7 +17587,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17432,7 +17600,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Provider) GetTenant() string {
@@ -17528,7 +17696,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17540,7 +17708,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17553,7 +17721,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -17572,7 +17740,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17584,7 +17752,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17597,7 +17765,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -17626,7 +17794,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17638,7 +17806,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17651,7 +17819,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -17735,7 +17903,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17747,7 +17915,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17760,7 +17928,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Group) GetName() string {
@@ -17790,7 +17958,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17802,7 +17970,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17815,7 +17983,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -17861,7 +18029,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17873,7 +18041,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17886,7 +18054,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -17942,7 +18110,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17954,7 +18122,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17967,7 +18135,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -17998,7 +18166,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18010,7 +18178,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18023,7 +18191,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -18072,7 +18240,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18084,7 +18252,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18097,7 +18265,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -18125,7 +18293,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18137,7 +18305,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18150,7 +18318,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -18180,7 +18348,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18192,7 +18360,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18205,7 +18373,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -18250,7 +18418,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18262,7 +18430,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18275,7 +18443,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -18329,7 +18497,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18341,7 +18509,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18354,7 +18522,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Standby) GetId() string {
@@ -18415,7 +18583,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18427,7 +18595,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18440,7 +18608,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -18461,7 +18629,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18473,7 +18641,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18486,7 +18654,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -18521,7 +18689,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18533,7 +18701,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18546,7 +18714,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -18580,7 +18748,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18592,7 +18760,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18605,7 +18773,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -18635,7 +18803,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18647,7 +18815,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18660,7 +18828,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -18717,7 +18885,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18729,7 +18897,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18742,7 +18910,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -18877,7 +19045,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18889,7 +19057,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18902,7 +19070,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -18945,7 +19113,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18957,7 +19125,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18970,7 +19138,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -19011,7 +19179,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19023,7 +19191,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19036,7 +19204,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -19112,7 +19280,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19124,7 +19292,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19137,7 +19305,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Backup) GetTarget() string {
@@ -19208,7 +19376,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19220,7 +19388,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19233,7 +19401,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -19259,7 +19427,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19271,7 +19439,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19284,7 +19452,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -19307,7 +19475,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19319,7 +19487,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19332,7 +19500,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -19376,7 +19544,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19388,7 +19556,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19401,7 +19569,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -19435,7 +19603,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19447,7 +19615,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19460,7 +19628,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -19488,7 +19656,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19500,7 +19668,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19513,7 +19681,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -19595,7 +19763,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19607,7 +19775,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19620,7 +19788,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -19681,7 +19849,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19693,7 +19861,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19706,7 +19874,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -19725,7 +19893,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19737,7 +19905,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19750,7 +19918,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -19776,7 +19944,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19788,7 +19956,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19801,7 +19969,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Hold) GetTenant() string {
@@ -19865,7 +20033,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19877,7 +20045,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19890,7 +20058,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -19949,7 +20117,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19961,7 +20129,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19974,7 +20142,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Policy) GetTenant() string {
@@ -20116,7 +20284,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20128,7 +20296,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20141,7 +20309,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Connector) GetName() string {
@@ -20183,7 +20351,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20195,7 +20363,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20208,7 +20376,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -20237,7 +20405,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20249,7 +20417,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20262,7 +20430,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -20305,7 +20473,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20317,7 +20485,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20330,7 +20498,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -20415,7 +20583,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20427,7 +20595,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20440,7 +20608,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -20480,7 +20648,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20492,7 +20660,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20505,7 +20673,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -20583,7 +20751,7 @@ type OpenProposal struct {
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20595,7 +20763,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20608,7 +20776,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -20725,7 +20893,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20737,7 +20905,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20750,7 +20918,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -20773,7 +20941,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20785,7 +20953,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20798,7 +20966,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -20850,7 +21018,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20862,7 +21030,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20875,7 +21043,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *Quota) GetTenant() string {
@@ -20926,7 +21094,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20938,7 +21106,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20951,7 +21119,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -21002,7 +21170,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21014,7 +21182,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21027,7 +21195,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *List) GetTenant() string {
@@ -21118,7 +21286,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21130,7 +21298,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21143,7 +21311,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -21171,7 +21339,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21183,7 +21351,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21196,7 +21364,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -21237,7 +21405,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21249,7 +21417,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21262,7 +21430,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -21389,7 +21557,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21401,7 +21569,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21414,7 +21582,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *Raised) GetSession() string {
@@ -21497,7 +21665,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21509,7 +21677,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21522,7 +21690,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -21565,7 +21733,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21577,7 +21745,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21590,7 +21758,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *ListVersion) GetId() string {
@@ -21773,7 +21941,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21785,7 +21953,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21798,7 +21966,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *ListFile) GetName() string {
@@ -21849,7 +22017,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21861,7 +22029,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21874,7 +22042,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -21967,7 +22135,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21979,7 +22147,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21992,7 +22160,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -22086,7 +22254,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22098,7 +22266,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22111,7 +22279,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *Past) GetApproved() bool {
@@ -22170,7 +22338,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22182,7 +22350,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22195,7 +22363,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *Finding) GetSession() string {
@@ -22294,7 +22462,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22306,7 +22474,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22319,7 +22487,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{276}
+	return file_command_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -22359,7 +22527,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22371,7 +22539,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22384,7 +22552,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{277}
+	return file_command_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *Filing) GetSession() string {
@@ -22447,7 +22615,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22459,7 +22627,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22472,7 +22640,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{278}
+	return file_command_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -22516,7 +22684,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22528,7 +22696,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22541,7 +22709,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{279}
+	return file_command_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -22677,7 +22845,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22689,7 +22857,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22702,7 +22870,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{280}
+	return file_command_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -22751,7 +22919,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22763,7 +22931,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22776,7 +22944,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{281}
+	return file_command_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -22814,7 +22982,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[285]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22826,7 +22994,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[285]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22839,7 +23007,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{282}
+	return file_command_proto_rawDescGZIP(), []int{285}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -22893,7 +23061,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[286]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22905,7 +23073,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[286]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22918,7 +23086,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{283}
+	return file_command_proto_rawDescGZIP(), []int{286}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -22940,7 +23108,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[287]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22952,7 +23120,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[287]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22965,7 +23133,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{284}
+	return file_command_proto_rawDescGZIP(), []int{287}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -23008,7 +23176,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[288]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23020,7 +23188,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[288]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23033,7 +23201,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{285}
+	return file_command_proto_rawDescGZIP(), []int{288}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -23079,7 +23247,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[289]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23091,7 +23259,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[289]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23104,7 +23272,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{286}
+	return file_command_proto_rawDescGZIP(), []int{289}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -23212,7 +23380,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[287]
+	mi := &file_command_proto_msgTypes[290]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23224,7 +23392,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[287]
+	mi := &file_command_proto_msgTypes[290]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23237,7 +23405,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{287}
+	return file_command_proto_rawDescGZIP(), []int{290}
 }
 
 func (x *Impostor) GetSession() string {
@@ -24514,7 +24682,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\fR\asummary\x12\x16\n" +
 	"\x06detail\x18\x03 \x01(\fR\x06detail\x12\x14\n" +
-	"\x05rules\x18\x04 \x01(\tR\x05rules\"\x90\x02\n" +
+	"\x05rules\x18\x04 \x01(\tR\x05rules\"\xbf\x02\n" +
 	"\bTemplate\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x16\n" +
@@ -24525,7 +24693,17 @@ const file_command_proto_rawDesc = "" +
 	"\x06second\x18\a \x01(\v2\x1c.gatehouse.command.EmbeddingR\x06second\x12\x1d\n" +
 	"\n" +
 	"no_picture\x18\b \x01(\x04R\tnoPicture\x12\x14\n" +
-	"\x05shown\x18\t \x01(\fR\x05shown\"\x93\x01\n" +
+	"\x05shown\x18\t \x01(\fR\x05shown\x12-\n" +
+	"\x05means\x18\n" +
+	" \x03(\v2\x17.gatehouse.command.MeanR\x05means\"4\n" +
+	"\x04Mean\x12\x14\n" +
+	"\x05model\x18\x01 \x01(\tR\x05model\x12\x16\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\">\n" +
+	"\bAddMeans\x122\n" +
+	"\x05faces\x18\x01 \x03(\v2\x1c.gatehouse.command.FaceMeansR\x05faces\"V\n" +
+	"\tFaceMeans\x12\x1a\n" +
+	"\benrolled\x18\x01 \x01(\x04R\benrolled\x12-\n" +
+	"\x05means\x18\x02 \x03(\v2\x17.gatehouse.command.MeanR\x05means\"\x93\x01\n" +
 	"\x12RecomputeTemplates\x12\x1c\n" +
 	"\tmigration\x18\x01 \x01(\x04R\tmigration\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x14\n" +
@@ -24625,7 +24803,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06canary\x18\x03 \x03(\v2\x1d.gatehouse.command.TrialCountR\x06canary\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x1a\n" +
 	"\bfindings\x18\x05 \x03(\rR\bfindings\x12\x18\n" +
-	"\abatches\x18\x06 \x03(\tR\abatches\"\x96\x01\n" +
+	"\abatches\x18\x06 \x03(\tR\abatches\"\xb3\x01\n" +
 	"\tEnrolment\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
@@ -24633,7 +24811,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05model\x18\x04 \x01(\tR\x05model\x12\x1d\n" +
 	"\n" +
 	"removed_ns\x18\x05 \x01(\x03R\tremovedNs\x12\x16\n" +
-	"\x06second\x18\x06 \x01(\tR\x06second\"\x8e\x02\n" +
+	"\x06second\x18\x06 \x01(\tR\x06second\x12\x1b\n" +
+	"\thas_means\x18\a \x01(\bR\bhasMeans\"\x8e\x02\n" +
 	"\aBlocked\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -25391,7 +25570,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xadB\n" +
+	"\bREPEATED\x10\x03*\xdbB\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -25591,7 +25770,8 @@ const file_command_proto_rawDesc = "" +
 	"\x0fRESUME_SESSIONS\x10\x93\x04\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eResumeSessions\xa2\xb5\x18\x0eresumeSessions\x12>\n" +
 	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal\x12&\n" +
 	"\aHAND_IN\x10\xec\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06HandIn\xa2\xb5\x18\x06handIn\x126\n" +
-	"\fDISCARD_LIST\x10\xed\x04\x1a#\x88\xb5\x18\t\x92\xb5\x18\fActivateList\xa2\xb5\x18\vdiscardList\x12&\n" +
+	"\fDISCARD_LIST\x10\xed\x04\x1a#\x88\xb5\x18\t\x92\xb5\x18\fActivateList\xa2\xb5\x18\vdiscardList\x12,\n" +
+	"\tADD_MEANS\x10\x80\x05\x1a\x1c\x88\xb5\x18\t\x92\xb5\x18\bAddMeans\xa2\xb5\x18\baddMeans\x12&\n" +
 	"\aGO_LIVE\x10\x9c\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06GoLive\xa2\xb5\x18\x06goLive\x12A\n" +
 	"\x10SCREEN_ELSEWHERE\x10\x9d\x04\x1a*\x88\xb5\x18\t\x92\xb5\x18\x0fScreenElsewhere\xa2\xb5\x18\x0fscreenElsewhere\x124\n" +
 	"\fGRANT_PERMIT\x10\xb0\x04\x1a!\x88\xb5\x18\t\x92\xb5\x18\x06Permit\x98\xb5\x18\x01\xa2\xb5\x18\vgrantPermit\x120\n" +
@@ -25617,7 +25797,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 293)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 296)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -25802,120 +25982,123 @@ var file_command_proto_goTypes = []any{
 	(*Evidence)(nil),                      // 180: gatehouse.command.Evidence
 	(*Result)(nil),                        // 181: gatehouse.command.Result
 	(*Template)(nil),                      // 182: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 183: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 184: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 185: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 186: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 187: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 188: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 189: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 190: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 191: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 192: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 193: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 194: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 195: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 196: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 197: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 198: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 199: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 200: gatehouse.command.Replay
-	(*Head)(nil),                          // 201: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 202: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 203: gatehouse.command.Authority
-	(*Ring)(nil),                          // 204: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 205: gatehouse.command.Invitation
-	(*Member)(nil),                        // 206: gatehouse.command.Member
-	(*Location)(nil),                      // 207: gatehouse.command.Location
-	(*Webhook)(nil),                       // 208: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 209: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 210: gatehouse.command.Secret
-	(*Notice)(nil),                        // 211: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 212: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 213: gatehouse.command.Triage
-	(*Case)(nil),                          // 214: gatehouse.command.Case
-	(*Step)(nil),                          // 215: gatehouse.command.Step
-	(*Desk)(nil),                          // 216: gatehouse.command.Desk
-	(*User)(nil),                          // 217: gatehouse.command.User
-	(*Login)(nil),                         // 218: gatehouse.command.Login
-	(*Provider)(nil),                      // 219: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 220: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 221: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 222: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 223: gatehouse.command.Group
-	(*SetTier)(nil),                       // 224: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 225: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 226: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 227: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 228: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 229: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 230: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 231: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 232: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 233: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 234: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 235: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 236: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 237: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 238: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 239: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 240: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 241: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 242: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 243: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 244: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 245: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 246: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 247: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 248: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 249: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 250: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 251: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 252: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 253: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 254: gatehouse.command.Policy
-	(*Connector)(nil),                     // 255: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 256: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 257: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 258: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 259: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 260: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 261: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 262: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 263: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 264: gatehouse.command.Quota
-	(*Usage)(nil),                         // 265: gatehouse.command.Usage
-	(*List)(nil),                          // 266: gatehouse.command.List
-	(*ListContent)(nil),                   // 267: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 268: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 269: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 270: gatehouse.command.Raised
-	(*Identity)(nil),                      // 271: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 272: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 273: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 274: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 275: gatehouse.command.Marks
-	(*Past)(nil),                          // 276: gatehouse.command.Past
-	(*Finding)(nil),                       // 277: gatehouse.command.Finding
-	(*Basis)(nil),                         // 278: gatehouse.command.Basis
-	(*Filing)(nil),                        // 279: gatehouse.command.Filing
-	(*Person)(nil),                        // 280: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 281: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 282: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 283: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 284: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 285: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 286: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 287: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 288: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 289: gatehouse.command.Impostor
-	nil,                                   // 290: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 291: gatehouse.command.Event.FactsEntry
-	nil,                                   // 292: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 293: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 294: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 295: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 296: google.protobuf.FieldOptions
+	(*Mean)(nil),                          // 183: gatehouse.command.Mean
+	(*AddMeans)(nil),                      // 184: gatehouse.command.AddMeans
+	(*FaceMeans)(nil),                     // 185: gatehouse.command.FaceMeans
+	(*RecomputeTemplates)(nil),            // 186: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 187: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 188: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 189: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 190: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 191: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 192: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 193: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 194: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 195: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 196: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 197: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 198: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 199: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 200: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 201: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 202: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 203: gatehouse.command.Replay
+	(*Head)(nil),                          // 204: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 205: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 206: gatehouse.command.Authority
+	(*Ring)(nil),                          // 207: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 208: gatehouse.command.Invitation
+	(*Member)(nil),                        // 209: gatehouse.command.Member
+	(*Location)(nil),                      // 210: gatehouse.command.Location
+	(*Webhook)(nil),                       // 211: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 212: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 213: gatehouse.command.Secret
+	(*Notice)(nil),                        // 214: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 215: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 216: gatehouse.command.Triage
+	(*Case)(nil),                          // 217: gatehouse.command.Case
+	(*Step)(nil),                          // 218: gatehouse.command.Step
+	(*Desk)(nil),                          // 219: gatehouse.command.Desk
+	(*User)(nil),                          // 220: gatehouse.command.User
+	(*Login)(nil),                         // 221: gatehouse.command.Login
+	(*Provider)(nil),                      // 222: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 223: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 224: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 225: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 226: gatehouse.command.Group
+	(*SetTier)(nil),                       // 227: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 228: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 229: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 230: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 231: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 232: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 233: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 234: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 235: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 236: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 237: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 238: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 239: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 240: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 241: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 242: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 243: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 244: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 245: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 246: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 247: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 248: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 249: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 250: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 251: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 252: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 253: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 254: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 255: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 256: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 257: gatehouse.command.Policy
+	(*Connector)(nil),                     // 258: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 259: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 260: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 261: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 262: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 263: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 264: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 265: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 266: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 267: gatehouse.command.Quota
+	(*Usage)(nil),                         // 268: gatehouse.command.Usage
+	(*List)(nil),                          // 269: gatehouse.command.List
+	(*ListContent)(nil),                   // 270: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 271: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 272: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 273: gatehouse.command.Raised
+	(*Identity)(nil),                      // 274: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 275: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 276: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 277: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 278: gatehouse.command.Marks
+	(*Past)(nil),                          // 279: gatehouse.command.Past
+	(*Finding)(nil),                       // 280: gatehouse.command.Finding
+	(*Basis)(nil),                         // 281: gatehouse.command.Basis
+	(*Filing)(nil),                        // 282: gatehouse.command.Filing
+	(*Person)(nil),                        // 283: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 284: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 285: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 286: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 287: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 288: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 289: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 290: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 291: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 292: gatehouse.command.Impostor
+	nil,                                   // 293: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 294: gatehouse.command.Event.FactsEntry
+	nil,                                   // 295: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 296: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 297: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 298: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 299: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
@@ -25923,19 +26106,19 @@ var file_command_proto_depIdxs = []int32{
 	5,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	6,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
 	3,   // 4: gatehouse.command.Command.precondition:type_name -> gatehouse.command.Precondition
-	290, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	291, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	189, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	203, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	293, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	294, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	192, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	206, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	163, // 9: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	164, // 10: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
 	163, // 11: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
 	164, // 12: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	189, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	192, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	12,  // 14: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
 	163, // 15: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	4,   // 16: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	189, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	192, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	17,  // 18: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
 	164, // 19: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
 	179, // 20: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
@@ -25947,64 +26130,64 @@ var file_command_proto_depIdxs = []int32{
 	24,  // 26: gatehouse.command.HandIn.evidence:type_name -> gatehouse.command.AddEvidence
 	142, // 27: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	128, // 28: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	278, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	281, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
 	182, // 30: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
 	180, // 31: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
 	180, // 32: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	263, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	266, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	166, // 34: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	292, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	295, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	181, // 36: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	182, // 37: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	213, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	216, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	43,  // 39: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	41,  // 40: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	128, // 41: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	130, // 42: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	278, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	275, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	277, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	282, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	293, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	281, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	278, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	280, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	285, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	296, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	182, // 48: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
 	43,  // 49: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	207, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	210, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	130, // 51: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	278, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	282, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	281, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	285, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
 	131, // 54: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
 	43,  // 55: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	213, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	216, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	128, // 57: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	294, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	297, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	62,  // 59: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	56,  // 60: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	56,  // 61: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	263, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	266, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	57,  // 63: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	60,  // 64: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
 	66,  // 65: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	199, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	202, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	166, // 67: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
 	182, // 68: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	202, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	203, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	203, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	205, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	206, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	206, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	78,  // 72: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
 	79,  // 73: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
 	83,  // 74: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	204, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	205, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	206, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	207, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	208, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	207, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	208, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	209, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	210, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	211, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	95,  // 80: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	217, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	218, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	220, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	221, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	100, // 83: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	219, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	254, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	264, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	222, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	257, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	267, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	109, // 87: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	166, // 88: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	107, // 89: gatehouse.command.ProposeTrust.files:type_name -> gatehouse.command.StatusFile
@@ -26022,52 +26205,52 @@ var file_command_proto_depIdxs = []int32{
 	120, // 101: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	4,   // 102: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	4,   // 103: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	272, // 104: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	275, // 104: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	166, // 105: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	268, // 106: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	271, // 106: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	4,   // 107: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	128, // 108: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	274, // 109: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	270, // 110: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	270, // 111: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	213, // 112: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	277, // 109: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	273, // 110: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	273, // 111: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	216, // 112: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	137, // 113: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	138, // 114: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	137, // 115: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	270, // 116: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	273, // 116: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	43,  // 117: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	213, // 118: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	216, // 118: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	142, // 119: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	43,  // 120: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	213, // 121: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	216, // 121: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	166, // 122: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	270, // 123: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	263, // 124: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	273, // 123: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	266, // 124: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
 	4,   // 125: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	263, // 126: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	266, // 126: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
 	4,   // 127: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
 	143, // 128: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
 	141, // 129: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
 	147, // 130: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
 	180, // 131: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
 	182, // 132: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	278, // 133: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	288, // 134: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	275, // 135: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	281, // 133: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	291, // 134: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	278, // 135: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
 	147, // 136: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
 	168, // 137: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	151, // 138: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	157, // 139: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
 	161, // 140: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	200, // 141: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	203, // 141: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	16,  // 142: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	110, // 143: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	256, // 144: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	259, // 144: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	123, // 145: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	118, // 146: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	121, // 147: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
 	122, // 148: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	222, // 149: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	225, // 149: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
 	165, // 150: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
 	109, // 151: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
 	109, // 152: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
@@ -26088,137 +26271,140 @@ var file_command_proto_depIdxs = []int32{
 	180, // 167: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
 	172, // 168: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
 	26,  // 169: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	275, // 170: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	276, // 171: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	278, // 170: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	279, // 171: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
 	177, // 172: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
 	146, // 173: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
 	4,   // 174: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	188, // 175: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	184, // 176: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	188, // 177: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	187, // 178: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	187, // 179: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	189, // 180: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	189, // 181: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	4,   // 182: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	189, // 183: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	189, // 184: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	192, // 185: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	193, // 186: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	196, // 187: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	196, // 188: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	196, // 189: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	180, // 190: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 191: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	207, // 192: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	210, // 193: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	208, // 194: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	213, // 195: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	4,   // 196: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	215, // 197: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	180, // 198: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	215, // 199: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	4,   // 200: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	207, // 201: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	165, // 202: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	223, // 203: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	222, // 204: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	164, // 205: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	223, // 206: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	227, // 207: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	227, // 208: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	226, // 209: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	232, // 210: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	242, // 211: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	163, // 212: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	164, // 213: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	217, // 214: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	102, // 215: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	245, // 216: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	252, // 217: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	253, // 218: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	242, // 219: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	241, // 220: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	4,   // 221: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	4,   // 222: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	243, // 223: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	245, // 224: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	245, // 225: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	245, // 226: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	4,   // 227: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	4,   // 228: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	249, // 229: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	247, // 230: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	245, // 231: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	4,   // 232: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	4,   // 233: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	252, // 234: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	4,   // 235: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	4,   // 236: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	209, // 237: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	255, // 238: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	210, // 239: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	4,   // 240: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	4,   // 241: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	263, // 242: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	260, // 243: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	259, // 244: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	4,   // 245: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 246: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	263, // 247: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
-	245, // 248: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
-	247, // 249: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
-	192, // 250: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
-	241, // 251: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
-	118, // 252: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
-	57,  // 253: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
-	263, // 254: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
-	4,   // 255: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	272, // 256: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	272, // 257: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	272, // 258: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	269, // 259: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	268, // 260: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	263, // 261: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	267, // 262: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	269, // 263: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	213, // 264: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	273, // 265: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	4,   // 266: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	4,   // 267: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	268, // 268: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	4,   // 269: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	263, // 270: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	215, // 271: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	275, // 272: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	276, // 273: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	277, // 274: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	128, // 275: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	270, // 276: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	281, // 277: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	281, // 278: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	284, // 279: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	278, // 280: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	281, // 281: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	279, // 282: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	182, // 283: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	213, // 284: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	278, // 285: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	289, // 286: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	142, // 287: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	182, // 288: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	180, // 289: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	295, // 290: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	295, // 291: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	295, // 292: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	295, // 293: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	296, // 294: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 295: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	296, // [296:296] is the sub-list for method output_type
-	296, // [296:296] is the sub-list for method input_type
-	295, // [295:296] is the sub-list for extension type_name
-	290, // [290:295] is the sub-list for extension extendee
-	0,   // [0:290] is the sub-list for field type_name
+	191, // 175: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	183, // 176: gatehouse.command.Template.means:type_name -> gatehouse.command.Mean
+	185, // 177: gatehouse.command.AddMeans.faces:type_name -> gatehouse.command.FaceMeans
+	183, // 178: gatehouse.command.FaceMeans.means:type_name -> gatehouse.command.Mean
+	187, // 179: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	191, // 180: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	190, // 181: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	190, // 182: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	192, // 183: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	192, // 184: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	4,   // 185: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	192, // 186: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	192, // 187: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	195, // 188: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	196, // 189: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	199, // 190: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	199, // 191: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	199, // 192: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	180, // 193: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 194: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	210, // 195: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	213, // 196: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	211, // 197: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	216, // 198: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	4,   // 199: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	218, // 200: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	180, // 201: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	218, // 202: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	4,   // 203: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	210, // 204: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	165, // 205: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	226, // 206: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	225, // 207: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	164, // 208: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	226, // 209: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	230, // 210: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	230, // 211: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	229, // 212: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	235, // 213: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	245, // 214: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	163, // 215: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	164, // 216: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	220, // 217: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	102, // 218: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	248, // 219: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	255, // 220: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	256, // 221: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	245, // 222: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	244, // 223: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	4,   // 224: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	4,   // 225: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	246, // 226: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	248, // 227: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	248, // 228: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	248, // 229: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	4,   // 230: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	4,   // 231: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	252, // 232: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	250, // 233: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	248, // 234: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	4,   // 235: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	4,   // 236: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	255, // 237: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	4,   // 238: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	4,   // 239: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	212, // 240: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	258, // 241: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	213, // 242: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	4,   // 243: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	4,   // 244: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	266, // 245: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	263, // 246: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	262, // 247: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	4,   // 248: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 249: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	266, // 250: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	248, // 251: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	250, // 252: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	195, // 253: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	244, // 254: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	118, // 255: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	57,  // 256: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	266, // 257: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
+	4,   // 258: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	275, // 259: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	275, // 260: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	275, // 261: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	272, // 262: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	271, // 263: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	266, // 264: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	270, // 265: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	272, // 266: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	216, // 267: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	276, // 268: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	4,   // 269: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	4,   // 270: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	271, // 271: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	4,   // 272: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	266, // 273: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	218, // 274: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	278, // 275: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	279, // 276: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	280, // 277: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	128, // 278: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	273, // 279: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	284, // 280: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	284, // 281: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	287, // 282: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	281, // 283: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	284, // 284: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	282, // 285: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	182, // 286: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	216, // 287: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	281, // 288: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	292, // 289: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	142, // 290: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	182, // 291: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	180, // 292: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	298, // 293: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	298, // 294: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	298, // 295: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	298, // 296: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	299, // 297: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 298: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	299, // [299:299] is the sub-list for method output_type
+	299, // [299:299] is the sub-list for method input_type
+	298, // [298:299] is the sub-list for extension type_name
+	293, // [293:298] is the sub-list for extension extendee
+	0,   // [0:293] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -26235,7 +26421,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   293,
+			NumMessages:   296,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

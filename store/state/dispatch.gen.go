@@ -318,6 +318,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.handIn(payload.(*command.HandIn))
 	case command.Type_DISCARD_LIST:
 		return a.discardList(payload.(*command.ActivateList))
+	case command.Type_ADD_MEANS:
+		return a.addMeans(payload.(*command.AddMeans))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -19,7 +19,7 @@ func (c *checker) checkTemplates(tenant string) error {
 			return err
 		}
 		at, id := table.DescribeRow(table.Templates, k), string(k[len(tenant)+1:])
-		want := &command.Enrolment{List: FaceListSubjects, Id: id, Model: t.Model, Second: t.Second.GetModel()}
+		want := &command.Enrolment{List: FaceListSubjects, Id: id, Model: t.Model, Second: t.Second.GetModel(), HasMeans: hasAllMeans(t)}
 		if b := rule.LoadOrNil[command.Blocked](c, table.Blocked, tenant, id); b != nil {
 			want.List, want.Subject = FaceListBlocklist, b.Subject
 		} else if s := rule.LoadOrNil[command.Session](c, table.Sessions, tenant, id); s != nil {

@@ -58,6 +58,7 @@ func (g *generator) moves(n int) {
 		{1, g.resetMove},
 		{1, g.trialMove}, {2, g.retentionMove}, {2, g.blocklistMove}, {2, g.policyMove}, {2, g.webhookMove}, {2, g.userMove}, {2, g.keyMove},
 		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove}, {3, g.modelMove}, {3, g.recomputeMove},
+		{1, g.meansMove},
 		{3, g.fullRescreeningMove},
 		{2, g.monitoringMove},
 		{3, g.customerImportMove},

@@ -136,6 +136,7 @@ func countHeldFaces(r db.Scanner, tenant string, retirement *command.Migration) 
 
 // storeTemplate writes a face's template row, and keeps a migration's counters in step.
 func (a *applier) storeTemplate(tenant, list string, t *command.Template) error {
+	dropStrayMeans(t)
 	if err := a.recount(tenant, list, t.Session, t); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func loadMigration(r db.Reader) (*command.Migration, error) {
 
 // newEnrolment returns the enrolment of a template.
 func newEnrolment(list, subject string, t *command.Template) *command.Enrolment {
-	return &command.Enrolment{List: list, Id: t.Session, Subject: subject, Model: t.Model, Second: t.Second.GetModel()}
+	return &command.Enrolment{List: list, Id: t.Session, Subject: subject, Model: t.Model, Second: t.Second.GetModel(), HasMeans: hasAllMeans(t)}
 }
 
 // checkDecidingPack refuses a decision by a pack that a promotion or a rollback has stopped from deciding. The

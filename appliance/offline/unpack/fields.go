@@ -79,6 +79,8 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		return sealed(field, asJSON, records.Place("templates", field, r.object))
 	case "Embedding.sealed":
 		return sealed("vector", asVector, records.Place("templates", message.(*command.Embedding).Model, r.object))
+	case "Mean.sealed":
+		return sealed("vector", asVector, records.Place("means", message.(*command.Mean).Model, r.object))
 	case "Finding.sealed":
 		return sealed("reasons", asJSON, records.Place("findings", "reasons", r.object))
 	case "Step.note":
