@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -43,8 +44,8 @@ func (d *Document) comparePrinted(lines []printed.Text, poor bool) {
 			d.Conflicts = append(d.Conflicts, Conflict{v.Field, f.Value, v.Visual})
 		}
 	}
-	d.Trusted = d.isTrusted()
 	d.checkAccents()
+	d.Trusted = d.isTrusted()
 }
 
 // isTrusted reports whether the MRZ is reliable, on its own or confirmed by the printed text, and has no
@@ -64,10 +65,11 @@ func (d *Document) isConfirmable() bool {
 }
 
 // isConfirmed reports whether the printed text confirms the names and the number. Check digits are not enough
-// for these: the names have no check digit, and two errors in the number may cancel out.
+// for these: the names have no check digit, and two errors in the number may cancel out. A letter whose accent is in doubt may as well be
+// another letter, as Č may be Ğ, so its name confirms nothing.
 func (d *Document) isConfirmed() bool {
 	for _, name := range []string{FieldNumber, FieldSurname, FieldGiven} {
-		if f, ok := d.Fields[name]; ok && f.Agreement != Confirmed {
+		if f, ok := d.Fields[name]; ok && (f.Agreement != Confirmed || f.AccentsUnconfirmed) {
 			return false
 		}
 	}
@@ -101,8 +103,44 @@ func typeOf(f mrz.Format, code string) string {
 	return IdentityCard
 }
 
+// TypeByCode returns the type that the MRZ's code gives, or without an MRZ the document's. Unlike Type, it is the same whether or not
+// a title was read.
+func (d *Document) TypeByCode() string {
+	if d.MRZ == nil {
+		return d.Type
+	}
+	return typeOf(d.MRZ.Format, d.MRZ.Fields.DocumentCode)
+}
+
+// takeTypeFromTitle lets the print say what a document is if its code is the issuer's own.
+func (s *side) takeTypeFromTitle(sides []*side) {
+	var texts []string
+	for _, one := range sides {
+		for _, t := range one.Text {
+			texts = append(texts, t.Text)
+		}
+	}
+	isUsual := slices.Contains([]string{"I", "ID"}, s.MRZ.Fields.DocumentCode)
+	if s.Type != Unknown && (s.Type != IdentityCard || isUsual) {
+		return
+	}
+
+	title := cmp.Or(s.layouts.TypeByTitle(texts), printed.TypeByWords(texts...))
+	isCard := title == ResidencePermit || title == IdentityCard || title == DrivingLicence
+	if isCard || (title == Passport && s.MRZ.Format == mrz.TD3) { // A card may name the holder's passport.
+		s.Type = title
+	}
+}
+
+// IsIrregular reports whether the MRZ is untrusted for what it says, and not for how it was read: every character is clear and the print
+// agrees, but a check digit, a code or a character departs from the standard. Another picture would show the same.
+func (d *Document) IsIrregular() bool {
+	m := d.MRZ
+	return m != nil && m.Clear && (!m.Valid || !m.Listed || m.Irregular) && !m.Trusted && !d.Unfinished && d.Print != nil && d.Print.Sufficient
+}
+
 // checkAccents corrects the printed names that agree with the other sources or are the only source, and marks those
-// with an uncertain letter. It leaves Agreement alone: an accent never decides whether a document is trusted.
+// with an uncertain letter. It leaves Agreement alone: an accent is never a conflict.
 func (d *Document) checkAccents() {
 	issuer := d.Fields[FieldIssuer].Value
 	if issuer == "" {

@@ -36,8 +36,8 @@ type Document struct {
 	// AlsoPrinted holds printed names and dates of birth that differ from Fields and are not among its sources: they
 	// may be misread, or are on a second side.
 	AlsoPrinted []Holder `json:"also_printed,omitempty"`
-	// Uncertain holds, by field, what the print of a document without an MRZ probably says where Fields has no value. It is only
-	// for a reviewer to compare with the picture: nothing automatic may rest on it.
+	// Uncertain holds, by field, what a document probably says where Fields has no value. It is for a reviewer to compare with the
+	// picture: it may send a session to review, but proves nothing.
 	Uncertain map[string]string `json:"uncertain,omitempty"`
 	// Signed lists the sources whose signature by the issuer was verified.
 	Signed []Source `json:"signed,omitempty"`

@@ -19,3 +19,14 @@ func (d *Document) completeNumber(lines []printed.Text) {
 		d.Fields[FieldNumber] = f
 	}
 }
+
+// withdrawDoubtfulNumber makes the number of an untrusted MRZ uncertain if nothing confirms it. One that the print contradicts stays,
+// because the field shows both.
+func (d *Document) withdrawDoubtfulNumber() {
+	f := d.Fields[FieldNumber]
+	if d.MRZ == nil || !d.MRZ.NumberInDoubt || d.Trusted || d.MRZ.Trusted || f.Agreement == Confirmed || f.Agreement == Conflicts {
+		return
+	}
+	d.suggest(FieldNumber, f.Value)
+	delete(d.Fields, FieldNumber)
+}

@@ -6,14 +6,14 @@ import (
 	"gatehouse/engine/document/layout"
 )
 
-// An uncertain accent changes how the name is spelled, and nothing about the trust in the document.
-func TestUncertainAccentCostsNoTrust(t *testing.T) {
+// An uncertain accent changes how the name is spelled, and is no conflict. But such a name cannot vouch for a doubtful MRZ.
+func TestUncertainAccentIsNoConflict(t *testing.T) {
 	d := passport()
 	d.MRZ.Trusted, d.MRZ.Valid, d.MRZ.Listed = false, true, true
 	d.MRZ.Fields.Issuer, d.MRZ.Fields.Surname, d.MRZ.Fields.GivenNames = "POL", "ZUKOWSKA", "ROMUS"
 	d.fillFields()
 	d.comparePrinted(column("ŽUKOWSKA", "ROMUŚ", "-", "XA0000014", "09.10.1971", "12.04.2031"), false)
-	if f := d.Fields[FieldSurname]; !d.Trusted || !d.Print.Sufficient || f.Agreement != Confirmed || !f.AccentsUnconfirmed || f.Visual != "ŽUKOWSKA" {
+	if f := d.Fields[FieldSurname]; d.Trusted || !d.Print.Sufficient || f.Agreement != Confirmed || !f.AccentsUnconfirmed || f.Visual != "ŽUKOWSKA" {
 		t.Errorf("trusted %t, %+v, %+v", d.Trusted, d.Print, f)
 	}
 	if got := d.SpellName(FieldGiven) + " " + d.SpellName(FieldSurname); got != "ROMUŚ ZUKOWSKA" {

@@ -124,6 +124,9 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 		}
 	}
 	main.keepUnmergedPrint()
+	if o.Text != TextNever {
+		main.withdrawDoubtfulNumber()
+	}
 	maskAadhaar(read)
 	return read, slices.Index(sides, main), nil
 }
@@ -132,6 +135,7 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 func compareWithPrint(ctx context.Context, sides []*side, main *side) {
 	interpretPrint(ctx, sides, main)
 	checkPrint(ctx, sides, main)
+	main.takeTypeFromTitle(sides)
 	main.completeNumber(printed.TextsOf(sheetsOf(sides)...))
 }
 

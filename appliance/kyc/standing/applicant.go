@@ -45,7 +45,8 @@ type Applicant struct {
 	read      []person.Identity // from the document
 	presented [][]byte          // the one of Documents that an approval would accept
 	numbers   [][]byte          // its indexes among the numbers of imported customers
-	typed     int               // how often typing has changed the identity
+	similar   similarNumbers
+	typed     int // how often typing has changed the identity
 	// compared holds the comparisons with faces on file, so that a repeated assessment decodes no picture.
 	compared map[comparedFace]*measurement.KnownFace
 	// standing is that of the session's subject when the sum of their revisions was standingSum.
@@ -82,6 +83,9 @@ func (s *Service) NewApplicant(x *command.Session, d *document.Document, typed *
 	}
 
 	var err error
+	if a.similar, err = s.similarNumbersOf(x.Tenant, d); err != nil {
+		return nil, err
+	}
 	if a.presented, err = s.DocumentIndex(x.Tenant, d); err != nil || len(a.presented) == 0 {
 		return a, err
 	}
@@ -144,7 +148,7 @@ func (s *Service) DocumentIndex(tenant string, d *document.Document) ([][]byte, 
 	if err != nil {
 		return nil, err
 	}
-	index, err := t.BlindIndex("document", []byte(f.Issuer+"\x00"+f.Number+"\x00"+d.Type))
+	index, err := documentIndex(t, d, f.Number)
 	return [][]byte{index}, err
 }
 
@@ -185,7 +189,8 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Appli
 	if err != nil {
 		return nil, err
 	}
-	a.Documents, a.SetAside = x.Marks.GetDocuments(), h.SetAside
+	a.Documents = certainDocuments(x)
+	a.SetAside = h.SetAside
 	a.HasSignedFace = x.Marks.GetSignedFace()
 	a.typed = len(slices.CompactFunc(h.Entered, func(e, f records.EnteredIdentity) bool { return e.Identity == f.Identity }))
 	a.Face, err = s.Faces.SelfieOf(ctx, x)

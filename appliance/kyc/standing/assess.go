@@ -100,6 +100,11 @@ func (r *Assessment) read(v *state.View) error {
 		subjects = append(subjects, c.Subject)
 	}
 	indexes := slices.Concat(a.Documents, a.numbers, records.SuspectNumbers(a.numbers))
+	for _, d := range a.similar.sought {
+		if len(v.Sharers(tenant, d)) > 0 { // the others would only lengthen the command
+			indexes = append(indexes, d)
+		}
+	}
 	r.Basis = v.Basis(tenant, slices.Clone(subjects), indexes)
 	for _, d := range indexes {
 		subjects = append(subjects, v.Sharers(tenant, d)...)

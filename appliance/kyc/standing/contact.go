@@ -78,6 +78,8 @@ func (r *Assessment) contacts() (all []contact) {
 			}
 			if shareAny(x.Marks.GetDocuments(), a.Documents) {
 				c.ways = append(c.ways, ByDocument)
+			} else if shareAny(x.Marks.GetDocuments(), a.similar.sought) {
+				c.ways = append(c.ways, BySimilarNumber)
 			}
 
 			keepsOnlyFindings := x.AlertsOf != "" // of a detached session or an impostor

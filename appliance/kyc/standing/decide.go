@@ -54,7 +54,7 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 	if cmd.Basis = r.Basis; r.Basis == nil {
 		return nil
 	}
-	cmd.Marks = c.marks(a.Documents)
+	cmd.Marks = c.marks(slices.Concat(a.Documents, a.similar.own))
 	cmd.Marks.SignedFace = a.HasSignedFace
 	if cmd.Suspicion, err = c.suspicion(u); cmd.Suspicion != nil {
 		cmd.Marks.ImportedFaces = r.importedFaces()

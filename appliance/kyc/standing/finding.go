@@ -32,6 +32,8 @@ const (
 	ByFace      Way = "face"
 	ByDocument  Way = "document"
 	ByName      Way = "name and date of birth" // only for a wallet that no face binds
+	// BySimilarNumber is only for a contact.
+	BySimilarNumber Way = "possibly misread document number"
 )
 
 // Finding is something that speaks against a person or a document.

@@ -50,7 +50,7 @@ func (s *Service) OtherRecords(ctx context.Context, tenant, subject string) (all
 
 	err = s.Store.State.View(func(v *state.View) error {
 		for _, x := range own {
-			for _, document := range x.Marks.GetDocuments() {
+			for _, document := range certainDocuments(x) {
 				for _, other := range v.Sharers(tenant, document) {
 					add(other, ByDocument)
 				}

@@ -34,7 +34,7 @@ func Of(state string) Facts {
 	switch state {
 	case "ARE":
 		return Facts{CardNumber: `784-?\d{4}-?\d{7}-?\d`}
-	case "ALB", "CZE", "FIN", "HRV":
+	case "ALB", "CZE", "FIN", "HRV", "SRB", "UKR":
 		return Facts{CardNumber: `\d{9}`}
 	case "BEL":
 		return Facts{CardNumber: `\d{3}-\d{7}-\d\d`}
@@ -46,6 +46,8 @@ func Of(state string) Facts {
 		return Facts{LicenceNumber: `\d{11}`}
 	case "CAN":
 		return Facts{Dates: Either}
+	case "CHE": // It has neither I nor O.
+		return Facts{CardNumber: `[A-HJ-NP-Z]\d[0-9A-HJ-NP-Z]{6}`}
 	case "DEU": // It has no letter O.
 		return Facts{CardNumber: `[LMNPRTVWXY][0-9CFGHJKLMNPRTVWXYZ]{8}`}
 	case "ESP": // The number that the MRZ repeats is the card's own, not the DNI. For life from 70: Real Decreto 1553/2005, article 6, and 255/2025.
@@ -62,10 +64,14 @@ func Of(state string) Facts {
 		return Facts{BirthYear: true}
 	case "ITA": // For life from 70: circular 60/2026 of the ministry of the interior. No card with an MRZ had expired by 1999.
 		return Facts{CardNumber: `C[A-Z]\d{5}[A-Z]{2}`, NoExpiry: "990101"}
+	case "LIE":
+		return Facts{CardNumber: `ID\d{8}`}
 	case "LTU":
 		return Facts{CardNumber: `\d{8}`}
 	case "MYS":
 		return Facts{CardNumber: `\d{6}-\d\d-\d{4}`}
+	case "NLD": // It has no letter O.
+		return Facts{CardNumber: `[A-NP-Z]{2}[A-NP-Z0-9]{6}\d`, LicenceNumber: `\d{10}`}
 	case "PAK":
 		return Facts{CardNumber: `\d{5}-\d{7}-\d`}
 	case "PHL":

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"gatehouse/engine/document/mrz"
 )
 
 // dropUncertain withdraws the values that may be misread, and notes that it did. It runs once all fields are found, so that no other text
@@ -22,6 +24,38 @@ func (p *page) dropUncertain() {
 			p.withheld = true
 		}
 	}
+
+	// No better picture would tell a look-alike, so nothing counts as withheld.
+	if c, ok := p.found[Number]; ok && p.mayHaveLookAlike(c) && !p.isRepeatedClearly(c) {
+		p.withdraw(Number)
+	}
+}
+
+// mayHaveLookAlike reports whether a rival reading has a look-alike in a number, and the number's pattern allows both.
+func (p *page) mayHaveLookAlike(c candidate) bool {
+	own := p.storedNumber(c)
+	return slices.ContainsFunc(c.in.line.Rivals, func(rival string) bool {
+		return slices.ContainsFunc(p.valuesIn(rival, Number), func(o candidate) bool {
+			other := p.storedNumber(o)
+			return (o.hasForm || !c.hasForm) && other != own && mrz.FoldLookAlikes(other) == mrz.FoldLookAlikes(own)
+		})
+	})
+}
+
+// isRepeatedClearly reports whether a second place has a number without any doubt.
+func (p *page) isRepeatedClearly(c candidate) bool {
+	return slices.ContainsFunc(p.segments, func(s *segment) bool {
+		return s.line != c.in.line && !s.line.isUnsure() &&
+			slices.ContainsFunc(p.candidates(s, Number), func(o candidate) bool { return o.Value.Value == c.Value.Value })
+	})
+}
+
+// storedNumber returns a number with its zeros repaired, unless it has a pattern. Licences do use the letter O.
+func (p *page) storedNumber(c candidate) string {
+	if c.hasForm || len(p.labels) > 0 {
+		return c.Value.Value
+	}
+	return repairZeros(c.Value.Value)
 }
 
 func (p *page) isUncertain(field string, c candidate) bool {
@@ -64,16 +98,22 @@ func (c candidate) mayStartInCaption() bool {
 }
 
 // contradicts reports whether a rival reading of its line has another value in the place of c. One that lacks the field's form is itself
-// the misreading.
+// the misreading. Look-alikes are judged apart.
 func (p *page) contradicts(rival, field string, c candidate) bool {
 	values := func(text string) (all []string) {
-		for _, s := range p.split(&Line{Text: text, Score: 1}) {
-			for _, o := range p.candidates(s, field) {
-				all = append(all, strings.NewReplacer("O", "0", "I", "1").Replace(fold(o.Value.Value).key))
-			}
+		for _, o := range p.valuesIn(text, field) {
+			all = append(all, mrz.FoldLookAlikes(fold(o.Value.Value).key))
 		}
 		return all
 	}
 	own, others := values(c.Printed), values(rival)
 	return len(own) == 1 && len(others) > 0 && !slices.Contains(others, own[0])
+}
+
+// valuesIn returns the parts of a line's text that have the form of a field.
+func (p *page) valuesIn(text, field string) (all []candidate) {
+	for _, s := range p.split(&Line{Text: text, Score: 1}) {
+		all = append(all, p.candidates(s, field)...)
+	}
+	return all
 }

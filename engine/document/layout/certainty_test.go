@@ -68,3 +68,47 @@ func TestFactsOfTheIssuerApply(t *testing.T) {
 		assert.Equal(t, want, summary(newCatalogue(t).Read(linesOf(card), nil, today)), "the reading of %s", card)
 	}
 }
+
+func TestANumberIsCertainOnlyIfSomethingConfirmsIt(t *testing.T) {
+	const holder = "Surname: ERIKSSON\nGiven names: ANNA\nDate of birth: 12.08.1974\n"
+	const licence = "DRIVING LICENCE\nERIKSSON\nANNA\n12.08.1974\n05.04.2021\n05.04.2031\n"
+	for _, c := range []struct{ name, card, certain, uncertain string }{
+		{"no doubt", holder + "Card No\n17305186", "17305186", ""},
+		{"a look-alike", holder + "Card No\n17305186~I7305186", "", "17305186"},
+		{"a look-alike that the issuer's form excludes", "SLOVAK REPUBLIC\n" + holder + "Card No\nRT023430~RTO23430", "RT023430", ""},
+		{"a look-alike that its form allows", "NEDERLANDEN\n" + holder + "Card No\nSPEC12014~SPECI2014", "", "SPEC12014"},
+		{"a second place", holder + "Card No\n17305186~I7305186\n\n17305186", "17305186", ""},
+		{"no caption", holder + "\n7408121234567", "", "7408121234567"},
+		{"a postcode", holder + "\nAMAUROT\n2345678", "", "2345678"},
+		{"the upper right corner", "IDENTITY CARD            D2345897\n" + holder, "D2345897", ""},
+		{"an unknown caption of a number", holder + "^Kadi / No.\nD2345897", "D2345897", ""},
+		{"a personal number alone", holder + "Personal No: 7408121234", "7408121234", ""},
+		{"a personal number on a permit", "RESIDENCE PERMIT\n" + holder + "Personal No: 7408121234", "", ""},
+		{"a personal number of another form than the card's", "SLOVAK REPUBLIC\n" + holder + "Personal No: 7408121234", "", ""},
+		{"the place of field 5", licence + "D2345897", "D2345897", ""},
+		{"that place, perhaps with its number", licence + "523458971", "", "523458971"},
+	} {
+		r := newCatalogue(t).Read(linesOf(c.card), nil, today)
+		assert.Equal(t, c.certain, r.Fields[Number].Value, "%s: the number", c.name)
+		assert.Equal(t, c.uncertain, r.Uncertain[Number].Value, "%s: the uncertain number", c.name)
+	}
+}
+
+func TestALookAlikeAsksForNoBetterPicture(t *testing.T) {
+	r := newCatalogue(t).Read(linesOf("Surname: ERIKSSON\nGiven names: ANNA\nCard No\n17305186~I7305186"), nil, today)
+	assert.Equal(t, UnknownLayout, r.Outcome)
+}
+
+func TestNamesOnALicenceWithoutItsFieldNumbers(t *testing.T) {
+	const dates = "\n   12.08.1974\n   05.04.2021\n   05.04.2031"
+	for card, want := range map[string]string{
+		"DRIVING LICENCE\n\n  ERIKSSON\n2 ANNA" + dates:                                      "ERIKSSON|ANNA",
+		"DRIVING LICENCE\n\n1. ERIKSSON\nANNA" + dates:                                       "ERIKSSON|ANNA",
+		"DRIVING LICENCE\n\n   ERIKSSON\n   ANNA\n   D2345897" + dates:                       "ERIKSSON|ANNA",
+		"DRIVER LICENSE\n\nERIKSSON\nANNA\nDOB 08/12/1974\n\n1 MAIN STREET\nDOVER, DE 19901": "ERIKSSON|ANNA",
+		"DRIVING LICENCE\n\n   ERIKSSON\n   LINDQVIST\n   ANNA" + dates:                      "|",
+	} {
+		r := newCatalogue(t).Read(linesOf(card), nil, today)
+		assert.Equal(t, want, r.Fields[Surname].Value+"|"+r.Fields[GivenNames].Value, "the names of %q", card)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // maxNameLines is the number of lines that one name may take.
@@ -25,6 +26,8 @@ type nameSearch struct {
 	*page
 	twins  map[*segment]bool // lines that repeat a name in Cyrillic or Greek
 	anchor *segment          // the line above which the layout puts the name; may be nil
+	// numbered holds a licence's dates and numbers, down to the date of birth. Issuers put the names above any of them.
+	numbered []*segment
 }
 
 // chooseNames chooses the surname and the given names, or one name that holds both. street may be nil.
@@ -35,6 +38,14 @@ func (p *page) chooseNames(street *segment) {
 		n.anchor = &segment{line: birth.line, to: len(birth.line.Text)}
 	case p.above != Birth && p.above != "":
 		n.anchor = street
+	}
+
+	if birth := p.found[Birth].in; birth != nil && len(p.labels) > 0 {
+		for _, s := range p.segments {
+			if s.next == nil && countFunc(s.line.Text, unicode.IsDigit) >= fewDigits && s.middle() <= birth.middle() {
+				n.numbered = append(n.numbered, &segment{line: s.line, to: len(s.line.Text)})
+			}
+		}
 	}
 
 	var announcedGiven []run
@@ -238,17 +249,23 @@ func (n nameSearch) pairScore(surname, given run) float64 {
 	isExpected := (n.hasMark(GivenNames) && len(n.captioned[GivenNames]) == 0 && !hasNoCaption) || len(n.labels) > 0 ||
 		n.kind == residencePermit || strings.HasSuffix(upper.text(), ",")
 	isOtherCase := !hasNoCaption && isInCapitals(upper.text()) && !isInCapitals(lower.text())
-	return margin +
+	mayHoldSurname := hasNoCaption && len(n.labels) > 0 && len(given.lines) > 1 && !n.areApart(upper, lower)
+	return margin -
+		when(mayHoldSurname, strong+weak) +
 		when(n.areApart(upper, lower) || isExpected || isOtherCase, 2*weak) -
 		when(!n.areApart(upper, lower) && !isExpected && !isOtherCase, weak/2.0) -
 		when(!isLikeSize(upper, lower) && lower.owner == nil, weak) -
 		when(hasNoCaption, weak)
 }
 
-// reachesAnchor reports whether a line is at most so many names above the anchor.
+// reachesAnchor reports whether a line is at most so many names above the anchor, or above a licence's dates and numbers.
 func (n nameSearch) reachesAnchor(s *segment, names int) bool {
+	return n.reaches(n.anchor, s, names) || slices.ContainsFunc(n.numbered, func(at *segment) bool { return n.reaches(at, s, names) })
+}
+
+func (n nameSearch) reaches(anchor, s *segment, names int) bool {
 	const reach = 3.2 // heights. A licence leaves room for a second line of each name.
-	for at := n.anchor; at != nil && names > 0; {
+	for at := anchor; at != nil && names > 0; {
 		at = n.stacked(at, -1, reach)
 		switch {
 		case at == nil || at == s:

@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 // longestNumber is the number of characters that Doc 9303 gives a document's number. Most personal numbers have more.
 const longestNumber = 9
 
-// chooseNumber chooses the document's number. The personal number serves only if the document seems to have none of its own.
+// chooseNumber chooses the document's number. One that nothing announces may be a personal number or a postcode, and stays uncertain.
 func (p *page) chooseNumber() {
 	var all []candidate
 	for _, s := range p.segments {
@@ -32,15 +33,87 @@ func (p *page) chooseNumber() {
 		options = append(options, option{score + p.numberFormScore(c), map[string]candidate{Number: c}})
 	}
 	p.choose(options, Number)
+	if !slices.ContainsFunc(all, func(c candidate) bool { return c.Value.Value == p.found[Number].Value.Value && p.isAnnounced(c, all) }) {
+		p.withdraw(Number)
+	}
+	p.choosePersonalNumber()
+}
 
+// isAnnounced reports whether something calls a number the document's: its caption, the form of the issuer's numbers, or its place.
+// all holds the numbers of its side.
+func (p *page) isAnnounced(c candidate, all []candidate) bool {
+	const shortest = 8 // more than a postcode or an access number has
+	isAlone := fold(c.Printed).key == fold(c.in.line.Text).key
+	hasUsualLength := len(c.Value.Value) >= shortest && len(c.Value.Value) <= longestNumber
+	switch {
+	case p.captionScore(Number, c) > 0, c.hasForm, p.followsNumberSign(c):
+		return true
+	case len(p.labels) > 0:
+		return isAlone && isOnlyNumber(c, all) && (p.isInLicenceColumn(c) || p.isNearMark(c.in))
+	}
+	return isAlone && hasUsualLength && (p.isInCorner(c.in) || p.hasCaptionOfNumber(c.in))
+}
+
+func isOnlyNumber(c candidate, all []candidate) bool {
+	return !slices.ContainsFunc(all, func(o candidate) bool { return o.Value.Value != c.Value.Value && len(o.Value.Value) > fewDigits })
+}
+
+// isInLicenceColumn reports whether a number stands directly below a date on a numbered licence, which is the place of field 5. If it
+// begins with that digit, the field's number may have joined it.
+func (p *page) isInLicenceColumn(c candidate) bool {
+	above := p.stacked(c.in, -1, maxNameGap)
+	if above != nil && countFunc(above.text(), unicode.IsDigit) < fewDigits { // the authority
+		above = p.stacked(above, -1, maxBelow)
+	}
+	return p.labels["5"] == Number && c.Value.Value[0] != '5' && above != nil && isAligned(c.in, above) && len(p.findDates(above.line.Text)) > 0
+}
+
+// isNearMark reports whether a text begins at a number's mark, although it is neither in its row nor in its column.
+func (p *page) isNearMark(s *segment) bool {
+	return slices.ContainsFunc(p.segments, func(o *segment) bool {
+		return o.field == Number && math.Hypot(s.left()-o.right(), s.middle()-o.middle()) < maxBelow*s.height()
+	})
+}
+
+// isInCorner reports whether a text is in the upper right corner of the print, where Doc 9303 and the EU's residence permit put the
+// document's number, often without a caption.
+func (p *page) isInCorner(s *segment) bool {
+	top, bottom, left, right := math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)
+	for _, o := range p.segments {
+		top = min(top, o.middle())
+		bottom = max(bottom, o.middle())
+		left = min(left, o.left())
+		right = max(right, o.right())
+	}
+	return s.middle() <= top+(bottom-top)/4 && s.left()+s.right() > left+right
+}
+
+// endsInNumberWord matches a caption of some number, in a language that no layout knows or too garbled to be found.
+var endsInNumberWord = regexp.MustCompile(`(?i)(^|[ /])(N[or°º]|Num[bm]er|Num[eé]ro)[.: ]*$`)
+
+// hasCaptionOfNumber reports whether a text stands under such a caption.
+func (p *page) hasCaptionOfNumber(s *segment) bool {
+	above := p.stacked(s, -1, maxBelow)
+	return above != nil && (above.field == translation || !above.isMark()) && endsInNumberWord.MatchString(above.line.Text)
+}
+
+// choosePersonalNumber lets the personal number serve on a card that seems to have no number of its own.
+func (p *page) choosePersonalNumber() {
 	personal := p.captioned[personalNumber]
 	for _, s := range p.segments {
 		if pattern := p.anywhere[personalNumber]; pattern != nil && len(p.captioned[personalNumber]) == 0 && !s.isClaimed() && pattern.MatchString(s.text()) {
 			personal = append(personal, p.candidates(s, personalNumber)...)
 		}
 	}
-	hasRival := p.found[Number].in != nil || p.hasMark(Number) || len(p.labels) > 0 || countFunc(p.uncertain[Number].Printed, unicode.IsDigit) > fewDigits
-	if len(personal) > 0 && !hasRival {
+	if len(personal) == 0 {
+		return
+	}
+
+	other := p.uncertain[Number]
+	hasOther := other.Value.Value != personal[0].Value.Value && len(other.Value.Value) > fewDigits
+	hasOtherForm := p.form != nil && len(p.findNumbers(personal[0].Printed, p.form)) == 0
+	hasOwn := p.found[Number].in != nil || p.hasMark(Number) || len(p.labels) > 0 || p.kind == residencePermit || hasOther || hasOtherForm
+	if !hasOwn {
 		personal[0].Unsure = true
 		p.found[Number] = personal[0]
 	}
@@ -75,7 +148,7 @@ func (p *page) unmarkedNumberScore(c candidate, all []candidate) float64 {
 
 	isAlone := fold(c.Printed).key == fold(s.text()).key && !strings.ContainsFunc(s.text(), isForeignLetter) && (s.prev == nil || s.prev.field == translation)
 	isUsual := anywhere != nil && slices.ContainsFunc(p.findNumbers(c.Printed, anywhere), func(n printedNumber) bool { return len(n.value) == len(value) })
-	isOnly := !slices.ContainsFunc(all, func(o candidate) bool { return o.Value.Value != value && len(o.Value.Value) > fewDigits })
+	isOnly := isOnlyNumber(c, all)
 	isLong := len(value) > longestNumber && len(p.labels) == 0
 	return -weak +
 		when(isAlone, margin) +

@@ -122,7 +122,16 @@ func (p *page) isNationality(text string) bool {
 	return key != "" && (key == p.country || len(key) == 3 && p.words[key] != nil) || fold(text).has(p.words["nationalities"])
 }
 
-func isAligned(a, b *segment) bool { return math.Abs(a.left()-b.left()) < maxIndent*a.height() }
+// isAligned reports whether two texts are in one column. A line whose field number was not recognised may still begin with its ink.
+func isAligned(a, b *segment) bool {
+	start := func(s *segment) float64 {
+		if s.prev != nil && s.prev.isLabel {
+			return s.prev.left()
+		}
+		return s.left()
+	}
+	return min(math.Abs(a.left()-b.left()), math.Abs(start(a)-start(b))) < maxIndent*a.height()
+}
 
 // nextValue returns the nearest text in the type of values that is aligned with s, even if it is illegible: below for a
 // direction of 1, above for -1.
@@ -130,7 +139,7 @@ func (p *page) nextValue(s *segment, direction float64) (next *segment) {
 	least := maxNameGap * s.height()
 	for _, o := range slices.Concat(p.segments, p.unread) {
 		dy := direction * (o.middle() - s.middle())
-		isNote := o.prev != nil && s.prev == nil && dy <= maxLeading*s.height() // such as the name at birth
+		isNote := o.prev != nil && !o.prev.isLabel && s.prev == nil && dy <= maxLeading*s.height() // such as the name at birth
 		if !o.isMark() && !p.isSmall(o.line) && !isNote && isAligned(s, o) && dy > s.height()/2 && dy < least {
 			next, least = o, dy
 		}

@@ -22,7 +22,7 @@ func TestCardsThroughACamera(t *testing.T) {
 
 			12.08.1974    74081212345
 
-			05.04.2031    938568`, "captions||ERIKSSON|ANNA MARIA|1974-08-12|123456789|2031-04-05"},
+			05.04.2031    938568`, "captions||ERIKSSON|ANNA MARIA|1974-08-12||2031-04-05"},
 		{"garbled captions look like names", `
 			IDENTITY CARD
 			^Sunanne

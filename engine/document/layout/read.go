@@ -79,12 +79,14 @@ func (p *page) setCountry(state string) { p.country, p.facts = state, issuer.Of(
 // findFields learns what the document is, and then chooses each field's value.
 func (p *page) findFields() {
 	street := p.findStreet()
+	var texts []string
 	for _, s := range p.segments {
+		texts = append(texts, s.line.Text)
 		if street != nil && s.line == street.line && s.isLabel { // a house number
 			s.field = other
 		}
 	}
-	p.kind = cmp.Or(p.kind, p.typeByTitle())
+	p.kind = cmp.Or(p.kind, p.typeByTitle(slices.Compact(texts)))
 	p.setCountry(cmp.Or(p.issuer, p.issuerByHeading()))
 	if p.country == "" && p.dates == monthFirst && slices.ContainsFunc(p.segments, hasZIPCode) {
 		p.setCountry("USA")
@@ -96,7 +98,9 @@ func (p *page) findFields() {
 	p.followMarks()
 	p.chooseDates()
 	p.chooseNames(street)
-	p.printsGivenNames = !p.found[Surname].isWhole && (p.hasMark(GivenNames) || p.found[GivenNames].in != nil || p.uncertain[GivenNames].in != nil)
+	isNumbered := slices.ContainsFunc(p.segments, func(s *segment) bool { return s.isLabel && s.field == Surname })
+	p.printsGivenNames = !p.found[Surname].isWhole &&
+		(isNumbered || p.hasMark(GivenNames) || p.found[GivenNames].in != nil || p.uncertain[GivenNames].in != nil)
 	p.chooseNumber()
 	if all := p.captioned[Sex]; len(all) > 0 {
 		p.found[Sex] = all[0]
@@ -143,10 +147,9 @@ func (p *page) values(found map[string]candidate, r Reading) map[string]Value {
 		switch {
 		case isName(field):
 			v.Value = strings.Join(strings.FieldsFunc(v.Value, func(r rune) bool { return strings.ContainsRune(" ,.", r) }), " ")
-		case field == Number && !c.hasForm && len(p.labels) == 0:
-			v.Value = repairZeros(v.Value)
 		case field == Number:
-			v.Value, v.Printed = r.Mask(v.Value), r.Mask(v.Printed)
+			v.Value = r.Mask(p.storedNumber(c))
+			v.Printed = r.Mask(v.Printed)
 		}
 		if v.Value != "" { // A stray comma leaves only punctuation.
 			all[field] = v
@@ -173,9 +176,14 @@ func (p *page) dropImpossibleDates() {
 	}
 }
 
-func (p *page) typeByTitle() string {
+// TypeByTitle returns the kind of card that one of some lines names, or "".
+func (c *Catalogue) TypeByTitle(texts []string) string {
+	return c.rulesOf(c.layouts[len(c.layouts)-1]).typeByTitle(texts)
+}
+
+func (r *rules) typeByTitle(texts []string) string {
 	for _, kind := range []string{residencePermit, identityCard} {
-		if slices.ContainsFunc(p.segments, func(s *segment) bool { return fold(s.line.Text).has(p.words[kind]) }) {
+		if slices.ContainsFunc(texts, func(text string) bool { return fold(text).has(r.words[kind]) }) {
 			return kind
 		}
 	}

@@ -69,7 +69,7 @@ func (l *layout) checkPasses(f Format, c checkRule, lines []string) bool {
 	case (c.name == CheckOptional || c.name == CheckExpiry) && digit == '<':
 		// Doc 9303-4, 4.2.2: an empty optional field may have a filler for a digit. Documents without an expiry do the same.
 		return strings.Trim(text, "<") == ""
-	case c.name == CheckNumber && digit == '<' && (f == TD1 || f == TD2):
+	case c.name == CheckNumber && digit == '<' && f.hasLongNumbers():
 		number, ok := l.longNumber(lines)
 		return ok && !hasUnread(number) && CheckDigit(number[:len(number)-1]) == number[len(number)-1]
 	}

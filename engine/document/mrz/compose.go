@@ -34,7 +34,7 @@ func Compose(f Format, in Fields) ([]string, error) {
 		return nil
 	}
 	number, optional := in.Number, in.Optional
-	long := len(number) > 9 && (f == TD1 || f == TD2)
+	long := len(number) > 9 && f.hasLongNumbers()
 	if long {
 		rest := number[9:] + string(CheckDigit(number))
 		number, optional = number[:9], rest+"<"+optional

@@ -88,6 +88,10 @@ func (f Format) IsKnown() bool { _, ok := layouts[f]; return ok }
 // Country returns the only issuer of a national format, or "" for a format of Doc 9303.
 func (f Format) Country() string { return layouts[f].country }
 
+// hasLongNumbers reports whether a document number may continue in the optional data. Doc 9303 provides that only for cards, but a
+// passport with such a number has no other way to show it.
+func (f Format) hasLongNumbers() bool { return f == TD1 || f == TD2 || f == TD3 }
+
 // span is characters [from,to) of a line.
 type span struct{ line, from, to int }
 
@@ -206,7 +210,7 @@ func literalGrammar(text string) []Set {
 var layouts = map[Format]*layout{
 	TD3: passportLayout(
 		firstLineGrammar(setOf("P"), letters, 44),
-		secondLineGrammar(digits, repeatSet(anyChar, 14), repeatSet(digits|filler, 1), repeatSet(digits, 1)),
+		secondLineGrammar(digits|filler, repeatSet(anyChar, 14), repeatSet(digits|filler, 1), repeatSet(digits, 1)),
 	),
 	RUIP: russianLayout(),
 	IDL:  licenceLayout(),

@@ -50,7 +50,7 @@ func Parse(f Format, lines []string, today time.Time) (Fields, error) {
 	}
 	out.Surname, out.GivenNames, out.NameTruncated = l.splitName(lines)
 	check := l.checks[0].digit
-	if digit := lines[check.line][check.at]; (digit == '<' || digit == Unread) && (f == TD1 || f == TD2) {
+	if digit := lines[check.line][check.at]; (digit == '<' || digit == Unread) && f.hasLongNumbers() {
 		switch n, ok := l.longNumber(lines); {
 		case ok && digit == '<':
 			out.Number = stripFillers(n[:len(n)-1])

@@ -32,9 +32,13 @@ type Reading struct {
 	// Unexpected counts the clear characters that the format's grammar does not allow. Irregular is true if one
 	// of them is more likely a misprint or an OCR error than an issuer's own convention, or if the
 	// typeface is not OCR-B.
-	Unexpected int    `json:"-"`
-	Irregular  bool   `json:"-"`
-	Fields     Fields `json:"fields"`
+	Unexpected int  `json:"-"`
+	Irregular  bool `json:"-"`
+	// NumberInDoubt is true if the document number may be misread, for all that the MRZ alone shows.
+	NumberInDoubt bool `json:"-"`
+	// Clear is true if the recogniser had no doubt about any character, so that another picture would give the same lines.
+	Clear  bool   `json:"-"`
+	Fields Fields `json:"fields"`
 	// Hidden are the characters that cannot be seen; each is Unread in Lines.
 	Hidden []HiddenChar `json:"hidden,omitempty"`
 }
@@ -96,6 +100,8 @@ func Evaluate(f Format, raw []string, alternatives [][]Probabilities, score floa
 	if r.Valid && len(hidden) == 0 {
 		r.Margin = l.margin(f, r.Lines, alternatives)
 	}
+	r.NumberInDoubt = l.number.to > 0 && l.isNumberInDoubt(&r, alternatives)
+	r.Clear = r.CheckDigitRepairs() == 0 && r.Confidence >= trustedConfidence && score > trustedScore && l.isClear(r.Lines, alternatives)
 	r.Unexpected, r.Irregular = l.countUnexpected(r.Lines, alternatives)
 	codes := 0
 	for _, s := range []span{l.issuer, l.nationality} {
@@ -136,13 +142,14 @@ func (r *Reading) HasDoubtfulLetter() bool {
 // MayBeCutOff reports whether the MRZ may be the left part of a longer one whose right end is covered or
 // outside the picture. A cut-off large visa is a valid small visa, check digits included, and nearly the same
 // applies to passports. Three fillers prove that the names have ended, as one or two may separate names; for
-// other data, one is enough.
+// other data, one is enough. A poor score shows that the recogniser saw more than the format has room for.
 func (r *Reading) MayBeCutOff() bool {
+	isForced := r.Score <= trustedScore
 	switch {
 	case r.Format == MRVB:
-		return !strings.HasSuffix(r.Lines[0], "<<<") || !strings.HasSuffix(r.Lines[1], "<")
+		return isForced || !strings.HasSuffix(r.Lines[0], "<<<") || !strings.HasSuffix(r.Lines[1], "<")
 	case r.Format == TD2 && r.Lines[0][0] == 'P':
-		return !strings.HasSuffix(r.Lines[0], "<<<")
+		return isForced || !strings.HasSuffix(r.Lines[0], "<<<")
 	}
 	return false
 }

@@ -2,6 +2,7 @@ package ocr
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -21,6 +22,9 @@ type Reading struct {
 	Unknown float64
 	// Places holds for each byte of Text where its character stands, from 0 at the start of the cut to 1 at its end.
 	Places []float64
+	// Leads holds for each byte of Text by how many nats the recogniser prefers its character to that character's look-alike. It is
+	// infinite if there is none.
+	Leads []float64
 }
 
 const (
@@ -59,7 +63,9 @@ func (a *alphabet) decodeFirst(steps []onnx.Step) Reading {
 	r.Unknown = float64(strings.Count(r.Text, "?")) / float64(max(len(r.Text), 1))
 	r.Alternatives = nil
 	for i := strings.IndexByte(r.Text, '?'); i >= 0; i = strings.IndexByte(r.Text, '?') {
-		r.Text, r.Places = r.Text[:i]+r.Text[i+1:], slices.Delete(r.Places, i, i+1)
+		r.Text = r.Text[:i] + r.Text[i+1:]
+		r.Places = slices.Delete(r.Places, i, i+1)
+		r.Leads = slices.Delete(r.Leads, i, i+1)
 	}
 	r.trim()
 	return r
@@ -68,7 +74,10 @@ func (a *alphabet) decodeFirst(steps []onnx.Step) Reading {
 // trim removes the spaces around the text.
 func (r *Reading) trim() {
 	text := strings.TrimSpace(r.Text)
-	r.Text, r.Places = text, r.Places[strings.Index(r.Text, text):][:len(text)]
+	from := strings.Index(r.Text, text)
+	r.Text = text
+	r.Places = r.Places[from:][:len(text)]
+	r.Leads = r.Leads[from:][:len(text)]
 }
 
 func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
@@ -80,6 +89,7 @@ func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
 			out.Text += a.classes[path[t]]
 			for len(out.Places) < len(out.Text) {
 				out.Places = append(out.Places, (float64(t)+0.5)/float64(len(steps)))
+				out.Leads = append(out.Leads, a.leadOverLookAlike(steps[t:]))
 			}
 		}
 	}
@@ -96,6 +106,30 @@ func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
 		path[t] = step.Best
 	}
 	return out
+}
+
+// leadOverLookAlike returns the lead of the character that begins at the first step. It compares the peaks of both in all its steps.
+func (a *alphabet) leadOverLookAlike(steps []onnx.Step) float64 {
+	const floor = 1e-7
+	char := a.classes[steps[0].Best]
+	other, ok := mrz.LookAlike(char[0])
+	if !ok || len(steps[0].Kept) == 0 {
+		return math.Inf(1)
+	}
+
+	at := 0 // among the kept classes
+	for _, classes := range a.columns[:1+mrz.Index(other)] {
+		at += len(classes)
+	}
+	var own, rival float32
+	for _, step := range steps {
+		if step.Best != steps[0].Best {
+			break
+		}
+		own = max(own, step.BestProbability)
+		rival = max(rival, step.Kept[at])
+	}
+	return math.Log(float64(own / max(rival, floor)))
 }
 
 // collapsePath collapses a CTC path into its text.

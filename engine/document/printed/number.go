@@ -12,11 +12,7 @@ import (
 	"gatehouse/engine/document/ocr"
 )
 
-var (
-	numberToken = regexp.MustCompile(`[0-9A-Z]+`)
-	// sameGlyph normalises characters that look alike in many fonts.
-	sameGlyph = strings.NewReplacer("O", "0", "I", "1")
-)
+var numberToken = regexp.MustCompile(`[0-9A-Z]+`)
 
 // minNumberLength is the length below which a number would be found by chance in any date.
 const minNumberLength = 6
@@ -59,7 +55,7 @@ func findNumber(value string, lines []Text) (f fieldMatch) {
 			if hasNumber(text, value) {
 				return Confirmed
 			}
-			if hasNumber(sameGlyph.Replace(strings.ToUpper(text)), sameGlyph.Replace(value)) {
+			if hasNumber(mrz.FoldLookAlikes(strings.ToUpper(text)), mrz.FoldLookAlikes(value)) {
 				return Similar
 			}
 			return ""

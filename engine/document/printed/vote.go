@@ -126,15 +126,16 @@ func (l *Line) votesFor(r ocr.Reading) (votes float64) {
 	return votes
 }
 
-// rivals returns what a line may say instead, once it has been voted on.
+// rivals returns what a line may say instead: look-alikes in its numbers and, once it has been voted on, other readings.
 func (l *Line) rivals() (texts []string) {
 	if !l.reread {
-		return nil
+		return l.lookAlikeRivals()
 	}
 	for _, r := range l.Readings {
 		texts = append(append(texts, r.Text), r.Alternatives...)
 	}
-	return slices.DeleteFunc(append(texts, l.first.Text), func(text string) bool { return !l.isRival(text) })
+	texts = slices.DeleteFunc(append(texts, l.first.Text), func(text string) bool { return !l.isRival(text) })
+	return append(texts, l.lookAlikeRivals()...)
 }
 
 // isRival reports whether a text that lost the vote may be right. A recogniser loses a character far more often than it invents one.
@@ -158,8 +159,15 @@ func (l *Line) isRival(text string) bool {
 		return l.isNumeric() && first == ocr.DigitsOf(best)
 	case len(rival) > len(best) && 2*considered >= len(l.Readings), chosen > 0 && len(rival) >= len(best) && rival == first && !l.isDoubtful():
 		return true
+	case considered == 1 && rival != first && l.isSeconded(): // One crop's error that no other has even considered.
+		return false
 	case chosen > 0:
 		return l.votesFor(l.Readings[0]) < l.votesFor(ocr.Reading{Text: text})+clearLead
 	}
 	return considered == len(l.Readings) && first != best
+}
+
+// isSeconded reports whether at least two crops have given the best reading.
+func (l *Line) isSeconded() bool {
+	return slices.ContainsFunc(l.Readings[1:], func(r ocr.Reading) bool { return plain(r.Text) == plain(l.Readings[0].Text) })
 }
