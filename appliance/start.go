@@ -289,6 +289,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	n.goLive.LocateKeyFiles(ctx)
 	n.open.Store(true)
 	n.walks.Add(n.kyc.Subjects.IndexJobs, n.kyc.Standing.Migrations(n.raft.IsLeader), n.kyc.Recompute.Jobs(n.isServingLeader))
+	n.walks.Add(n.kyc.Recompute.MeanJobs(n.isServingLeader))
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil
 }

@@ -349,6 +349,27 @@ func (e ErasureReason) Valid() bool {
 	}
 }
 
+// Defines values for FaceCandidateBasis.
+const (
+	FaceCandidateBasisBirth        FaceCandidateBasis = "birth"
+	FaceCandidateBasisMean         FaceCandidateBasis = "mean"
+	FaceCandidateBasisMeanAndBirth FaceCandidateBasis = "mean_and_birth"
+)
+
+// Valid indicates whether the value is a known member of the FaceCandidateBasis enum.
+func (e FaceCandidateBasis) Valid() bool {
+	switch e {
+	case FaceCandidateBasisBirth:
+		return true
+	case FaceCandidateBasisMean:
+		return true
+	case FaceCandidateBasisMeanAndBirth:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GalleryTaskName.
 const (
 	GalleryTaskNameGraph   GalleryTaskName = "graph"
@@ -2771,6 +2792,9 @@ type ExpectedIdentity struct {
 
 // FaceCandidate defines model for FaceCandidate.
 type FaceCandidate struct {
+	// Basis Set if a verification has found this customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
+	Basis *FaceCandidateBasis `json:"basis,omitempty"`
+
 	// Entry Blocklist entry
 	Entry *string `json:"entry,omitempty"`
 
@@ -2789,7 +2813,13 @@ type FaceCandidate struct {
 	// Similarity Cosine, -1 to 1
 	Similarity float64 `json:"similarity"`
 	Subject    string  `json:"subject"`
+
+	// Threshold Set with `basis`, in place of the list's threshold
+	Threshold *float64 `json:"threshold,omitempty"`
 }
+
+// FaceCandidateBasis Set if a verification has found this customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
+type FaceCandidateBasis string
 
 // FaceChange defines model for FaceChange.
 type FaceChange struct {

@@ -102,12 +102,14 @@ func New(c Config) (Services, *verification.Pipeline) {
 	galleries := faces.New(c.Store, c.Galleries, c.Models, cmp.Or[faces.Embedder](c.Embedder, pictures))
 	people := &standing.Service{Store: c.Store, Screening: c.Screening, Policies: c.Policies, Models: c.Models, Galleries: c.Galleries, Faces: galleries}
 	galleries.Blocked = people.FollowUp
+	subjects := customers.New(people, c.Jobs, c.Nodes)
 	worker := verification.NewPipeline(verification.Config{
 		Store:      c.Store,
 		Models:     c.Models,
 		Verifier:   c.Verifier,
 		Policies:   c.Policies,
 		Galleries:  c.Galleries,
+		Births:     subjects.Directory,
 		Screening:  c.Screening,
 		Jobs:       c.Jobs,
 		Rollout:    c.Rollout,
@@ -133,7 +135,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	return Services{
 		Sessions:        sessions,
 		Capture:         links,
-		Subjects:        customers.New(people, c.Jobs, c.Nodes),
+		Subjects:        subjects,
 		Faces:           galleries,
 		Analysis:        pictures,
 		Challenges:      liveness.New(c.Store, c.Models, c.Policies),

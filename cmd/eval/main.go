@@ -47,6 +47,7 @@ func commands() []command {
 		{"chips", "verify genuine, altered and foreign chips, and count those that get chip assurance", decisions.Chips},
 		{"proofs", "count whom a chip, a signed code and a registry approve", decisions.Proofs},
 		{"thumbnails", "count false matches with portraits of the size of Aadhaar's, and derive their thresholds", accuracy.Thumbnails},
+		{"duplicates", "count whom the search among a million misses with portraits and dates of birth, and its false alarms", accuracy.Duplicates},
 		{"scripts", "read real Cyrillic names, and verify drawn Vietnamese and Kazakh cards", decisions.Scripts},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
 		{"journeys", "send attackers and honest people through a node's capture link, with every try, and count the approvals", decisions.Journeys},
@@ -99,7 +100,7 @@ type target struct {
 func targets() []target {
 	return []target{
 		{name: "eval", commands: []string{"camera", "layouts", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails",
-			"challenge --seed 3", "journeys", "liveness", "scripts", "accuracy", "barcodes", "fp16"}},
+			"challenge --seed 3", "journeys", "liveness", "scripts", "accuracy", "duplicates", "barcodes", "fp16"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", unpublished: true,

@@ -28,6 +28,10 @@ type Probe struct {
 	// Second returns the face by the remaining pack of a migration, or an empty template. It is only called if some
 	// faces lack the first model, and may block. It may be nil.
 	Second func() face.Template
+	// Mean is that of Template and the portrait, or nil. Only LookFurther compares it.
+	Mean []float32
+	// WantsShortlist prepares for LookFurther, which then has its share of the false alarms among the customers.
+	WantsShortlist bool
 }
 
 // Query holds the parameters of a search.
@@ -44,6 +48,19 @@ type Query struct {
 	deciding bool
 	since    uint64
 	sameAs   string // another subject who is the same person
+	// wantsShortlist is the probe's.
+	wantsShortlist bool
+}
+
+// threshold returns that of a list of size faces, and whether it is extrapolated.
+func (q Query) threshold(c *pack.MatchCalibration, list, size int) (float64, bool) {
+	switch {
+	case list == blocklist:
+		return c.SearchThreshold(q.FPIR, size)
+	case list == subjects && q.wantsShortlist:
+		return c.DuplicateThreshold(pack.SelfieShare*q.FPIR, size)
+	}
+	return c.DuplicateThreshold(q.FPIR, size)
 }
 
 // maxCandidates limits the candidates of a verification. More matches would not change the decision.
@@ -59,6 +76,8 @@ type Result struct {
 	Searched, SearchedApplicants uint64
 
 	calibrations map[string]*pack.MatchCalibration // of the models that were compared
+	query        Query
+	shortlist    []measurement.Candidate // customers below the threshold, whom LookFurther has yet to try
 }
 
 // Identify searches all of a tenant's lists for similar faces, excluding the subject's own. Errors:
@@ -104,22 +123,24 @@ func (m *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 			if err != nil {
 				return nil, err
 			}
-			if slices.ContainsFunc(l.is.Candidates, func(o measurement.Candidate) bool { return o.ID == c.ID }) {
+			if hasCandidate(l.is.Candidates, c.ID) {
 				continue // enrolled during the earlier search
 			}
 			if !there {
 				return m.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
 			}
 			calibration := was.calibrations[c.Model]
-			if threshold, _ := thresholdOf(calibration, list, l.is.FPIR, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
+			if threshold, _ := f.query.threshold(calibration, list, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
 				rate, _ := calibration.SearchFMR(c.Similarity)
 				c.FPIR = pack.FPIR(rate, l.is.Compared)
 				l.is.Candidates = append(l.is.Candidates, c)
+			} else if list == subjects {
+				f.shortlist = append(f.shortlist, c)
 			}
 		}
 		l.is.Candidates = bestCandidates(l.is.Candidates, maxCandidates)
 	}
-	return f, nil
+	return f, m.keepFurther(tenant, f, was)
 }
 
 // Search searches all of a tenant's lists. It sees every enrolment and removal applied before the call.
@@ -135,6 +156,7 @@ func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (
 	if q.FPIR == 0 {
 		q.FPIR = pack.DefaultFPIR
 	}
+	q.wantsShortlist = probe.WantsShortlist
 	for {
 		_, all, err := m.getGalleries(id)
 		if err != nil {
@@ -217,6 +239,7 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 	}
 	f := &Result{Searched: first.enrolled, SearchedApplicants: first.applied, calibrations: map[string]*pack.MatchCalibration{probe.Model: first.calibration}}
 	f.Model, f.SameAs = probe.Model, q.sameAs
+	f.query = q
 	missing := first.missing.count()
 	others := missing
 	if second != nil {
@@ -235,24 +258,35 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		}
 		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
 		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR
-		to.Threshold, to.Beyond = thresholdOf(first.calibration, list, q.FPIR, to.Compared)
+		to.Threshold, to.Beyond = q.threshold(first.calibration, list, to.Compared)
 		to.ThresholdFMR, _ = first.calibration.SearchFMR(to.Threshold)
 		// The rest is searched first. A face that is recomputed meanwhile is then compared twice, not never.
 		var rest []measurement.Candidate
 		if second != nil && missing[list] > 0 {
 			exact := q
 			exact.Engine = gallery.Exact
-			if rest, err = m.searchList(ctx, tenant, second, list, to.Compared, exact, skipped, first.missing); err != nil {
+			least, _ := q.threshold(second.calibration, list, to.Compared)
+			if rest, err = m.searchList(ctx, tenant, second, list, to.Compared, least, exact, skipped, first.missing); err != nil {
 				return nil, err
 			}
 		}
-		found, err := m.searchList(ctx, tenant, first, list, to.Compared, q, skipped, nil)
+		wide, least := q, to.Threshold
+		if list == subjects && q.wantsShortlist {
+			wide.K = max(q.K, pack.ShortlistSize)
+			least = first.calibration.DuplicateThresholds(q.FPIR, to.Compared, to.Compared).Shortlist
+		}
+		found, err := m.searchList(ctx, tenant, first, list, to.Compared, least, wide, skipped, nil)
 		if err != nil {
 			return nil, err
 		}
-		rest = slices.DeleteFunc(rest, func(c measurement.Candidate) bool {
-			return slices.ContainsFunc(found, func(o measurement.Candidate) bool { return o.ID == c.ID })
-		})
+		isBelow := func(c measurement.Candidate) bool { return c.Similarity < to.Threshold }
+		for _, c := range found {
+			if isBelow(c) {
+				f.shortlist = append(f.shortlist, c)
+			}
+		}
+		found = slices.DeleteFunc(found, isBelow)
+		rest = slices.DeleteFunc(rest, func(c measurement.Candidate) bool { return hasCandidate(found, c.ID) })
 		to.Candidates = bestCandidates(append(found, rest...), q.K)
 	}
 	if q.deciding && f.Applicants != nil {
@@ -267,10 +301,9 @@ func (m *Manager) addHeldCustomers(tenant string, f *Result, own *person) error 
 	customers := &f.Subjects
 	return m.State.View(func(v *state.View) error {
 		for _, c := range f.Applicants.Candidates {
-			calibration := f.calibrations[c.Model]
-			threshold, _ := thresholdOf(calibration, subjects, customers.FPIR, customers.Compared)
-			isFound := slices.ContainsFunc(customers.Candidates, func(o measurement.Candidate) bool { return o.ID == c.ID })
-			if isFound || own.subjects[c.Subject] || c.Similarity < threshold {
+			threshold, _ := f.query.threshold(f.calibrations[c.Model], subjects, customers.Compared)
+			isBelow := c.Similarity < threshold
+			if hasCandidate(customers.Candidates, c.ID) || own.subjects[c.Subject] || (isBelow && !f.query.wantsShortlist) {
 				continue
 			}
 
@@ -281,21 +314,17 @@ func (m *Manager) addHeldCustomers(tenant string, f *Result, own *person) error 
 			if err != nil {
 				return err
 			}
-			if state.IsHeldCustomer(x) {
+			switch {
+			case !state.IsHeldCustomer(x):
+			case isBelow:
+				f.shortlist = append(f.shortlist, c)
+			default:
 				c.FPIR = pack.FPIR(c.FMR, customers.Compared)
 				customers.Candidates = bestCandidates(append(customers.Candidates, c), maxCandidates)
 			}
 		}
 		return nil
 	})
-}
-
-// thresholdOf returns the threshold for a list of size faces, and whether it is extrapolated.
-func thresholdOf(c *pack.MatchCalibration, list int, fpir float64, size int) (float64, bool) {
-	if list == blocklist {
-		return c.SearchThreshold(fpir, size)
-	}
-	return c.DuplicateThreshold(fpir, size)
 }
 
 // bestCandidates returns the k most likely candidates in order. Similarities of two models cannot be compared, but
@@ -307,12 +336,11 @@ func bestCandidates(all []measurement.Candidate, k int) []measurement.Candidate 
 	return all[:min(len(all), k)]
 }
 
-// searchList searches one model's part of a list of size faces. If only is not nil, the other faces are skipped. It
-// returns gallery.ErrClosed if the gallery was closed meanwhile.
-func (m *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, q Query, own *person,
+// searchList searches one model's part of a list of size faces, down to a similarity. If only is not nil, the other
+// faces are skipped. It returns gallery.ErrClosed if the gallery was closed meanwhile.
+func (m *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, least float64, q Query, own *person,
 	only *missingFaces) ([]measurement.Candidate, error) {
-	query := gallery.Query{K: q.K, Since: q.since, Engine: q.Engine}
-	query.Min, _ = thresholdOf(g.calibration, list, q.FPIR, size)
+	query := gallery.Query{K: q.K, Min: least, Since: q.since, Engine: q.Engine}
 	if own != nil && len(own.faces) > 0 || only != nil {
 		query.Skip = func(number uint64) bool { return own != nil && own.faces[number] || only != nil && !only.has(number) }
 	}

@@ -215,7 +215,7 @@ func (m *Manager) Stats(id string) (*Stats, error) {
 	lists := []*ListStats{&s.Subjects, &s.Blocklist, s.Applicants}
 	for list, to := range lists {
 		to.Stats, to.Fallback, to.Others = own.lists[list].stats(), max(0, missing[list]-others[list]), others[list]
-		to.Threshold, _ = thresholdOf(active.calibration, list, pack.DefaultFPIR, to.Templates+to.Fallback)
+		to.Threshold, _ = Query{FPIR: pack.DefaultFPIR}.threshold(active.calibration, list, to.Templates+to.Fallback)
 		to.Recall, _, _ = own.lists[list].largest().GraphRecall()
 	}
 	s.Snapshot = m.snapshotHeader(id, active.slot).Index

@@ -37,7 +37,12 @@ func OpenTemplate(u *keys.Subject, row *command.Template, model string, dimensio
 	if sealed == nil {
 		return face.Template{}, nil
 	}
-	b, err := u.Open(TemplatePlace(model, row.Session), sealed)
+	return openVector(u, TemplatePlace(model, row.Session), sealed, dimension)
+}
+
+// openVector decrypts a vector of the model that is the field of its place.
+func openVector(u *keys.Subject, place keys.FieldLocation, sealed []byte, dimension int) (face.Template, error) {
+	b, err := u.Open(place, sealed)
 	if err != nil {
 		return face.Template{}, err
 	}
@@ -45,7 +50,7 @@ func OpenTemplate(u *keys.Subject, row *command.Template, model string, dimensio
 	if len(b) != 4*dimension {
 		return face.Template{}, fmt.Errorf("%w: %d bytes", gallery.ErrDimension, len(b))
 	}
-	t := face.Template{Model: model, Vector: make([]float32, dimension)}
+	t := face.Template{Model: place.Field, Vector: make([]float32, dimension)}
 	for i := range t.Vector {
 		t.Vector[i] = math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:]))
 	}

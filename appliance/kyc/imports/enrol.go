@@ -139,6 +139,9 @@ func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command
 	if p.Template, err = faces.SealTemplates(u, record.Id, probe.Template, probe.Second()); err != nil {
 		return nil, err
 	}
+	if err := faces.AddMean(u, p.Template, probe); err != nil {
+		return nil, err
+	}
 	p.Template.Document, err = a.Standing.TemplateDocument(record.Tenant, a.pictures.document)
 	enrolled := proposal.Event(a.caller, audit.TemplateEnrol, "session", record.Id)
 	enrolled.Subject, enrolled.Models = record.Subject, []string{probe.Model}

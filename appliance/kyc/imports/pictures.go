@@ -80,6 +80,7 @@ func (s *Service) examinePictures(ctx context.Context, tenant string, files map[
 	} else if chosen.Vector != nil {
 		second := s.secondTemplate(ctx, tenant, set, p)
 		p.face, p.document = &faces.Probe{Template: chosen, Second: func() face.Template { return second }}, scan.Document
+		p.face.Mean = set.Active.Faces.Mean(photograph.Template, scan.Template)
 	}
 	return p, ctx.Err()
 }

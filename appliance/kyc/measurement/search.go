@@ -3,6 +3,7 @@ package measurement
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
@@ -54,6 +55,37 @@ type ListResult struct {
 	// Beyond means that the threshold is above the calibrated range.
 	Beyond     bool        `json:"beyond_calibration"`
 	Candidates []Candidate `json:"candidates"` // at or above the threshold, most similar first
+	// Further holds the customers whom only the mean or the date of birth has found. They send a session to review. They are
+	// apart from Candidates so that nothing links them to the applicant, or passes a finding between them.
+	Further []Candidate `json:"further,omitempty"`
+}
+
+// All returns everybody whom a reviewer must see.
+func (l *ListResult) All() []Candidate { return slices.Concat(l.Candidates, l.Further) }
+
+// ThresholdOf returns the threshold that one of All has reached.
+func (l *ListResult) ThresholdOf(c Candidate) float64 { return cmp.Or(c.Threshold, l.Threshold) }
+
+// Basis says what has found a customer whom the selfie alone has not.
+type Basis string
+
+const (
+	ByMean         Basis = "mean" // of selfie and portrait
+	ByBirth        Basis = "birth"
+	ByMeanAndBirth Basis = "mean_and_birth"
+)
+
+// Describe completes "found by ...".
+func (b Basis) Describe() string {
+	switch b {
+	case ByMean:
+		return "selfie and portrait together"
+	case ByBirth:
+		return "selfie and date of birth"
+	case ByMeanAndBirth:
+		return "selfie, portrait and date of birth"
+	}
+	return "selfie"
 }
 
 // ActualFPIR returns the FPIR of the threshold. It is above the target with a pack whose thresholds were kept when its
@@ -81,6 +113,12 @@ type Candidate struct {
 	FPIR       float64 `json:"fpir"`            // FPIR of this similarity in a list of this size
 	// Document is the blind index of the document presented with the face, or empty if unknown.
 	Document []byte `json:"-"`
+
+	// These are set only in ListResult.Further, where Similarity is that of the means if the basis names them.
+	Basis     Basis   `json:"basis,omitempty"`
+	Threshold float64 `json:"threshold,omitempty"`
+	// SelfiesMatch means that the selfies alone would pass a 1:1 comparison.
+	SelfiesMatch bool `json:"selfies_match,omitempty"`
 }
 
 // Person returns one ID for all subjects and faces of the same person.
@@ -104,18 +142,22 @@ func (l *signalList) addSearch(found *SearchResult, took float64) {
 		if g.of.Fallback > 0 {
 			note += fmt.Sprintf("; %d of them by the other model of the migration", g.of.Fallback)
 		}
-		if g.of.Others > 0 && len(g.of.Candidates) == 0 {
+		all := g.of.All()
+		if len(g.of.Candidates) == 0 && len(all) > 0 {
+			note += "; found by " + all[0].Basis.Describe()
+		}
+		if g.of.Others > 0 && len(all) == 0 {
 			l.addMissing(g.name, fmt.Sprintf("%s; %d faces could not be compared, because they belong to another model or are damaged", note, g.of.Others))
 			continue
 		}
 		persons := map[string]bool{}
-		for _, c := range g.of.Candidates {
+		for _, c := range all {
 			persons[c.Person()] = true
 		}
 		s := l.addMeasured(g.name, float64(len(persons)), 0, len(persons) == 0, took)
 		s.Note = note
-		if len(g.of.Candidates) > 0 {
-			s.FMR = &g.of.Candidates[0].FMR
+		if len(all) > 0 {
+			s.FMR = &all[0].FMR
 		}
 	}
 	l.addAttempts(found, took)

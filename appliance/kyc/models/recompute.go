@@ -38,7 +38,7 @@ type RecomputerConfig struct {
 	Store    *records.Store
 	Models   packs.Source
 	Verifier *measurement.Verifier
-	Policies *policy.Manager // for the layouts of imported scans
+	Policies *policy.Manager // for the layouts of documents
 }
 
 // Recomputer gives the stored faces the template that they lack during a model migration, from their selfies. It is
@@ -46,10 +46,13 @@ type RecomputerConfig struct {
 //
 // The leader does the work, a batch at a time. Its position is in the replicated state, so it keeps nothing that a
 // crash or a change of leader could lose except the current batch. See faces/DESIGN.md.
-type Recomputer struct{ RecomputerConfig }
+type Recomputer struct {
+	RecomputerConfig
+	means meanCursors
+}
 
 // NewRecomputer returns a Recomputer.
-func NewRecomputer(c RecomputerConfig) *Recomputer { return &Recomputer{c} }
+func NewRecomputer(c RecomputerConfig) *Recomputer { return &Recomputer{RecomputerConfig: c} }
 
 // Jobs returns the source of one job for each tenant whose faces wait.
 func (r *Recomputer) Jobs(leading func() bool) walk.Source {
@@ -118,6 +121,7 @@ func (r *Recomputer) recomputeBatch(ctx context.Context, w *walk.Worker, tenant 
 		e.Facts = map[string]string{"first": faces[0].Id, "last": faces[done-1].Id}
 	}
 	_, failure := r.Store.Propose(ctx, caller, command.Type_RECOMPUTE_TEMPLATES, cmd, nil, e)
+	r.means.rewind(tenant.Id, cmd.After)
 	if refused := (proposal.RefusalError{}); errors.As(failure, &refused) && (refused.Refusal == state.StaleAttempt || refused.Refusal == state.ModelsChanged) {
 		return false, nil // another leader was faster, or the migration has ended
 	}

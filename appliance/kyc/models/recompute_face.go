@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/face"
@@ -96,13 +95,8 @@ func (r *Recomputer) missingTemplates(ctx context.Context, w *walk.Worker, set *
 
 // embedderOfScan returns what computes the template of a face that was imported from a document, or nil if the scan is gone.
 func (r *Recomputer) embedderOfScan(ctx context.Context, row *command.Session) (_ func(*packs.Pack) (face.Template, error), err error) {
-	var in measurement.Evidence
-	for slot, to := range map[string]*[]byte{state.SlotFront: &in.Document, state.SlotBack: &in.DocumentBack} {
-		if e := state.EvidenceIn(row, slot); e != nil && err == nil {
-			*to, err = r.Store.ReadEvidence(ctx, row, e)
-		}
-	}
-	if err != nil || in.Document == nil && in.DocumentBack == nil {
+	in, err := r.readScan(ctx, row)
+	if in == nil {
 		return nil, err
 	}
 	return func(p *packs.Pack) (face.Template, error) {
@@ -110,7 +104,7 @@ func (r *Recomputer) embedderOfScan(ctx context.Context, row *command.Session) (
 		if err != nil {
 			return face.Template{}, err
 		}
-		found, err := r.Verifier.WithLayouts(active.Layouts).WithEngine(p.Engine).FindFiledFace(ctx, in)
+		found, err := r.Verifier.WithLayouts(active.Layouts).WithEngine(p.Engine).FindFiledFace(ctx, *in)
 		return found.Template, err
 	}, nil
 }

@@ -166,19 +166,22 @@ func (s *Store) DropRemovedCandidates(tenant string, l *measurement.SearchResult
 		all = append(all, l.Applicants)
 	}
 	for _, g := range all {
-		if err := s.dropRemovedFrom(tenant, g); err != nil {
+		var err1, err2 error
+		g.Candidates, err1 = s.withoutRemoved(tenant, g.Candidates)
+		g.Further, err2 = s.withoutRemoved(tenant, g.Further)
+		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// dropRemovedFrom drops the candidates whose templates were removed since the search, so that nothing about
+// withoutRemoved drops the candidates whose templates were removed since the search, so that nothing about
 // an erased person is returned.
-func (s *Store) dropRemovedFrom(tenant string, g *measurement.ListResult) error {
+func (s *Store) withoutRemoved(tenant string, all []measurement.Candidate) ([]measurement.Candidate, error) {
 	kept := []measurement.Candidate{}
 	err := s.State.View(func(v *state.View) error {
-		for _, one := range g.Candidates {
+		for _, one := range all {
 			switch _, err := v.Template(tenant, one.ID); {
 			case err == nil:
 				kept = append(kept, one)
@@ -188,14 +191,16 @@ func (s *Store) dropRemovedFrom(tenant string, g *measurement.ListResult) error 
 		}
 		return nil
 	})
-	g.Candidates = kept
-	return err
+	return kept, err
 }
 
 // FormatSearch formats a face search for the audit log.
 func FormatSearch(g *measurement.ListResult) string {
 	text := fmt.Sprintf("compared %d threshold %s fmr %s fpir %s engine %s found %d", g.Compared, FormatNumber(g.Threshold),
 		FormatNumber(g.ThresholdFMR), FormatNumber(g.ActualFPIR()), g.Engine, len(g.Candidates))
+	if len(g.Further) > 0 {
+		text += fmt.Sprintf(" further %d", len(g.Further))
+	}
 	if g.Fallback > 0 {
 		text += fmt.Sprintf(" by_other_model %d", g.Fallback)
 	}

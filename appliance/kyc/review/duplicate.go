@@ -43,6 +43,13 @@ func (s *Service) FindDuplicate(ctx context.Context, c *command.Case) (subject s
 		}
 		subjects = verdict.Joinable
 	}
+	if len(subjects) == 0 {
+		for _, one := range kept.Likeness.Subjects.Further {
+			if one.SelfiesMatch { // a portrait, which may be a victim's, joins nobody
+				subjects = append(subjects, one.Subject)
+			}
+		}
+	}
 	err = s.store.State.View(func(v *state.View) error {
 		for _, one := range subjects {
 			row, err := v.Subject(c.Tenant, one)

@@ -52,6 +52,8 @@ type Assessment struct {
 	proposed      *proposed // nil if the approval would leave the record as it is
 	otherPortrait bool      // a comparison with a portrait on either side has found a clear mismatch
 	isReplay      bool      // the selfie's file is another customer's
+	// further holds the customers that the rules have shown to the reviewers for their means or dates of birth.
+	further []measurement.Candidate
 }
 
 // Assess returns what stands against the approval of a session. It reads the rows of its person and of those who share its
@@ -405,6 +407,7 @@ func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.S
 	}
 	for _, l := range lists {
 		l.Candidates = slices.DeleteFunc(slices.Clone(l.Candidates), isJudged)
+		l.Further = slices.DeleteFunc(slices.Clone(l.Further), isJudged)
 	}
 	return found
 }

@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -73,6 +74,26 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 			}
 			r.conflict(o)
 		}
+	}
+	return nil
+}
+
+// recallFurther reads whom the rules have found for a case beyond its selfie, so that a vote can tell them apart for good. A later
+// search cannot, because it has only the selfie.
+func (s *Service) recallFurther(r *Assessment) error {
+	x := r.applicant.Session
+	if !slices.Contains(x.Reasons, reasonDuplicate) || state.IsMonitoring(x) {
+		return nil
+	}
+
+	u, err1 := s.Store.SubjectKey(x.Tenant, x.Subject)
+	result, err2 := state.Read(s.Store.State, func(v *state.View) (*command.Result, error) { return v.Result(x.Tenant, x.Id) })
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	var detail storedDetail
+	if records.OpenJSON(u, records.Place("results", "detail", x.Id), result.Detail, &detail) == nil && detail.Likeness != nil { // or they are reviewed again
+		r.further = detail.Likeness.Subjects.Further
 	}
 	return nil
 }

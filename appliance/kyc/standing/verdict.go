@@ -95,7 +95,7 @@ func (s *Service) assessInReview(ctx context.Context, x *command.Session, sameAs
 	if err != nil {
 		return nil, err
 	}
-	return r, cmp.Or(s.checkLateDuplicates(r), s.checkReauthenticatedFace(ctx, r), s.listFailedAttempts(r))
+	return r, cmp.Or(s.checkLateDuplicates(r), s.checkReauthenticatedFace(ctx, r), s.listFailedAttempts(r), s.recallFurther(r))
 }
 
 // addFindingsThrough adds to the assessment of a customer's case the confirmed findings that have reached another of their approvals.
@@ -180,7 +180,7 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 	}
 	if found := r.applicant.Found; found != nil && state.VerifiesPerson(x) {
 		v.verifications = append(v.verifications, x)
-		for _, c := range found.Subjects.Candidates {
+		for _, c := range slices.Concat(found.Subjects.Candidates, r.further) {
 			v.lookAlikes = append(v.lookAlikes, state.LookAlikeKey(c.Subject))
 		}
 	}

@@ -88,6 +88,11 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if cmd.Template, err = v.sealTemplate(u); err != nil {
 		return err
 	}
+	if cmd.Template != nil && v.probe.WantsShortlist { // or else the recomputation adds the mean
+		if err := faces.AddMean(u, cmd.Template, &v.probe); err != nil {
+			return err
+		}
+	}
 	if err := p.standing.Apply(ctx, v.assessed, u, &d, cmd); err != nil {
 		return err
 	}

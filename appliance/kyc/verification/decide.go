@@ -134,7 +134,10 @@ func (p *Pipeline) updateSearch(ctx context.Context, v *verification) (err error
 		}
 	}
 	v.found.Ambiguous = row.Ambiguous
-	return nil
+	if !v.probe.WantsShortlist {
+		return nil
+	}
+	return p.galleries.LookFurther(row.Tenant, v.probe, v.birth, v.found)
 }
 
 // AttemptLimits configures the limit on the documents that one face may try.

@@ -42,6 +42,7 @@ func (p *Pipeline) measureAll(ctx context.Context, v *verification) error {
 		return err
 	}
 
+	p.addDocumentToProbe(v)
 	v.markRetakes()
 	return v.compareSetAside()
 }
@@ -92,6 +93,9 @@ func (p *Pipeline) search(ctx context.Context, v *verification, run *measurement
 		}
 		return second
 	})}
+	if v.probe.WantsShortlist, err = p.looksFurther(v.session); err != nil {
+		return err
+	}
 	start := time.Now()
 	v.found, err = p.galleries.Identify(ctx, v.session.Tenant, v.session.Subject, v.probe)
 	run.RecordSearch(time.Since(start))

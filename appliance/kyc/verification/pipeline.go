@@ -65,6 +65,7 @@ type Config struct {
 	Verifier   *measurement.Verifier
 	Policies   *policy.Manager
 	Galleries  *faces.Manager
+	Births     Births
 	Screening  *screening.Service
 	Standing   *standing.Service
 	Connectors Connectors
@@ -87,6 +88,7 @@ type Pipeline struct {
 	verifier   *measurement.Verifier
 	policies   *policy.Manager
 	galleries  *faces.Manager
+	births     Births
 	screening  *screening.Service
 	standing   *standing.Service
 	connectors Connectors
@@ -108,6 +110,7 @@ func NewPipeline(c Config) *Pipeline {
 		verifier:   c.Verifier,
 		policies:   c.Policies,
 		galleries:  c.Galleries,
+		births:     c.Births,
 		screening:  c.Screening,
 		connectors: c.Connectors,
 		jobs:       c.Jobs,
@@ -144,6 +147,7 @@ type verification struct {
 	selfieDigest func() []byte
 	reserved     int64         // bytes reserved from Store.Memory
 	probe        faces.Probe   // the selfie's face
+	birth        *faces.Birth  // nil if the date, or the number who share it, is not known
 	found        *faces.Result // nil if the selfie has no face
 	measured     *measurement.Measurements
 	answers      []engine.Signal // from the connectors

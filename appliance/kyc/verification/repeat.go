@@ -103,6 +103,10 @@ func (p *Pipeline) searchAgain(ctx context.Context, v *verification, r *repetiti
 		return nil
 	}
 	v.probe = faces.Probe{Template: template, Calibration: &v.pack.Calibration().Match, Second: func() face.Template { return r.template }}
+	if v.probe.WantsShortlist, err = p.looksFurther(r.row); err != nil {
+		return err
+	}
+	p.addDocumentToProbe(v)
 	if v.found, err = p.galleries.Identify(ctx, r.Tenant, r.row.Subject, v.probe); err != nil {
 		return err
 	}
@@ -111,10 +115,12 @@ func (p *Pipeline) searchAgain(ctx context.Context, v *verification, r *repetiti
 	}
 	return p.store.State.View(func(s *state.View) error {
 		for _, l := range []*measurement.ListResult{&v.found.Subjects, &v.found.Blocklist} {
-			l.Candidates = slices.DeleteFunc(l.Candidates, func(c measurement.Candidate) bool {
+			isLater := func(c measurement.Candidate) bool {
 				t, err := s.Template(r.Tenant, c.ID)
-				return err != nil || t.Enrolled > r.searched && len(r.template.Vector) > 0
-			})
+				return err != nil || (t.Enrolled > r.searched && len(r.template.Vector) > 0)
+			}
+			l.Candidates = slices.DeleteFunc(l.Candidates, isLater)
+			l.Further = slices.DeleteFunc(l.Further, isLater)
 		}
 		if l := v.found.Applicants; l != nil {
 			l.Candidates = slices.DeleteFunc(l.Candidates, func(c measurement.Candidate) bool {

@@ -362,6 +362,9 @@ func faceSearchLines(found *measurement.SearchResult) document.Grid {
 		for _, c := range l.Candidates {
 			similar = append(similar, fmt.Sprintf("%s (%.*f)", c.ID, digits, c.Similarity))
 		}
+		for _, c := range l.Further {
+			similar = append(similar, fmt.Sprintf("%s (%.3f by %s, threshold %.3f)", c.ID, c.Similarity, c.Basis.Describe(), c.Threshold))
+		}
 		lines = append(lines, fmt.Sprintf("among %s (%d compared, threshold %.*f) %s",
 			name, l.Compared, digits, l.Threshold, cmp.Or(strings.Join(similar, ", "), "none")))
 	}

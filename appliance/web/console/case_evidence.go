@@ -209,11 +209,11 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 			"The customer this face matched has since been erased, or their face is no longer kept."},
 		{"Earlier attempt, not approved", question.Duplicate, attempts, "", ""},
 	} {
-		if len(list.Candidates) == 0 && hasFailed(applicant.Decision, list.signal) {
+		if len(list.All()) == 0 && hasFailed(applicant.Decision, list.signal) {
 			p.Gone = append(p.Gone, list.gone)
 		}
 		shown := 0
-		for _, one := range list.Candidates {
+		for _, one := range list.All() {
 			if shown == maxSimilarFaces || beside[one.Person()] || slices.ContainsFunc(compared, func(o comparedFace) bool { return o.id == one.ID }) {
 				continue
 			}
@@ -282,9 +282,16 @@ func (v *requestContext) addComparedFaces(p *ui.Case, applicant *facesOf, seen *
 func (d *resultDetail) searchScale(of string) *ui.Scale {
 	found := cmp.Or(d.Likeness, &measurement.SearchResult{})
 	for _, list := range []*measurement.ListResult{&found.Blocklist, &found.Subjects, cmp.Or(found.Applicants, &measurement.ListResult{})} {
-		for _, c := range list.Candidates {
+		for _, c := range list.All() {
 			if c.ID == of {
-				return similarityScale(c.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"})
+				verdict := ui.Badge{Text: "Above threshold", Tone: "warn"}
+				switch c.Basis {
+				case measurement.ByMean, measurement.ByMeanAndBirth:
+					verdict.Text = "With portraits"
+				case measurement.ByBirth:
+					verdict.Text = "Same birth date"
+				}
+				return similarityScale(c.Similarity, list.ThresholdOf(c), verdict)
 			}
 		}
 	}

@@ -107,7 +107,7 @@ func (v *requestContext) facesInCase(of string) (ids []string, err error) {
 		ids = append(ids, one.id)
 	}
 	if found := seen.Likeness; found != nil {
-		for _, one := range slices.Concat(found.Subjects.Candidates, found.EarlierAttempts(), found.Blocklist.Candidates) {
+		for _, one := range slices.Concat(found.Subjects.All(), found.EarlierAttempts(), found.Blocklist.Candidates) {
 			ids = append(ids, one.ID)
 		}
 	}

@@ -114,8 +114,10 @@ func matchesResponse(g *measurement.ListResult, list string) *api.FaceMatches {
 	out := &api.FaceMatches{Outcome: api.SearchOutcomeUnknown, Compared: g.Compared, OtherModels: g.Others, Engine: api.SearchEngine(g.Engine),
 		Threshold: g.Threshold, ThresholdFmr: g.ThresholdFMR, Fpir: g.ActualFPIR(), BeyondCalibration: g.Beyond,
 		ComparedByOtherModel: opt.Of(g.Fallback), Candidates: []api.FaceCandidate{}}
-	for _, one := range g.Candidates {
+	for _, one := range g.All() {
 		c := api.FaceCandidate{Subject: one.Subject, Model: opt.Of(one.Model), Similarity: one.Similarity, Fmr: one.FMR, Fpir: one.FPIR}
+		c.Basis = opt.Of(api.FaceCandidateBasis(one.Basis))
+		c.Threshold = opt.Of(one.Threshold)
 		if list == state.FaceListBlocklist {
 			c.Entry = &one.ID
 		} else {

@@ -43,18 +43,31 @@ type corpus struct {
 
 // Templates returns a pack's templates of a data set. It leaves out the pictures that the product would not compare.
 func (c *corpus) Templates(ctx context.Context, p *pack.Pack, dir string) (*templateSet, error) {
-	raw := withoutNormalisation(p) // so that the cache outlives a new calibration
+	names, err := c.pictures(dir)
+	if err != nil {
+		return nil, err
+	}
+	return c.templatesOf(ctx, p, dir, names, asTaken)
+}
+
+// pictures returns the paths of a data set's pictures.
+func (c *corpus) pictures(dir string) ([]string, error) {
 	names, err := fs.Glob(os.DirFS(c.Data), dir+"/*/*.jpg")
 	if err != nil || len(names) == 0 {
 		return nil, fmt.Errorf("%s in %s holds no pictures; name the evaluation data with --data", dir, c.Data)
 	}
-	file := cacheFile(raw, names, dir == lfwDir)
-	var t *templateSet
+	return names, nil
+}
+
+// templatesOf is Templates for some pictures of a data set, in a condition.
+func (c *corpus) templatesOf(ctx context.Context, p *pack.Pack, dir string, names []string, in condition) (t *templateSet, err error) {
+	raw := withoutNormalisation(p) // so that the cache outlives a new calibration
+	file := cacheFile(raw, names, dir == lfwDir) + string(in)
 	if !c.Fresh || c.computed[file] {
 		t, err = readTemplates(file)
 	}
 	if t == nil && err == nil {
-		if t, err = c.compute(ctx, raw, dir, names); err == nil {
+		if t, err = c.compute(ctx, raw, dir, names, in); err == nil {
 			err = t.Write(file)
 		}
 		if c.computed == nil {
@@ -79,7 +92,7 @@ func withoutNormalisation(p *pack.Pack) *pack.Pack {
 	return &raw
 }
 
-func (c *corpus) compute(ctx context.Context, p *pack.Pack, dir string, names []string) (*templateSet, error) {
+func (c *corpus) compute(ctx context.Context, p *pack.Pack, dir string, names []string, in condition) (*templateSet, error) {
 	e, err := c.Engine.WithPack(p)
 	if err != nil {
 		return nil, err
@@ -96,6 +109,9 @@ func (c *corpus) compute(ctx context.Context, p *pack.Pack, dir string, names []
 			aligned, err = alignUsableFace(ctx, e.Faces, aligned)
 		}
 		if aligned == nil || err != nil {
+			return err
+		}
+		if aligned, err = in.apply(ctx, aligned, names[i]); err != nil {
 			return err
 		}
 		t, err := e.Faces.EmbedAligned(ctx, aligned)

@@ -345,6 +345,7 @@ func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.
 	if c.Identity, err = screening.SealIdentities(u, one, match.Query{Names: []string{filler(t, 40)}}); err != nil {
 		return nil, err
 	}
+	c.Template.Means = []*command.Mean{{Model: d.model}} // or the leader would read every picture for one
 	c.Template.Sealed, err = u.Seal(faces.TemplatePlace(d.model, one), faces.EncodeVector(vector))
 	return c, err
 }

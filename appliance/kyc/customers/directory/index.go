@@ -16,6 +16,7 @@ const shardCount = 4096
 type index struct {
 	shards [shardCount][]byte
 	size   int
+	births map[string]int // the number of lines with each date of birth
 }
 
 // put replaces the line of a subject, or removes it if there are no words.
@@ -23,7 +24,9 @@ func (x *index) put(subject string, w words) {
 	shard := &x.shards[crc32.ChecksumIEEE([]byte(subject))%shardCount]
 	line := []byte(subject + " ")
 	if at := bytes.Index(*shard, line); at >= 0 { // no word has the underscore of an ID
-		*shard = slices.Delete(*shard, at, at+bytes.IndexByte((*shard)[at:], '\n')+1) // zeroes the freed end
+		end := at + bytes.IndexByte((*shard)[at:], '\n') + 1
+		x.countBirths((*shard)[at:end], -1)
+		*shard = slices.Delete(*shard, at, end) // zeroes the freed end
 		x.size--
 	}
 	if len(w) == 0 {
@@ -40,6 +43,7 @@ func (x *index) put(subject string, w words) {
 		clear(old)
 	}
 	*shard = append(*shard, line...)
+	x.countBirths(line, 1)
 	x.size++
 }
 
@@ -49,6 +53,7 @@ func (x *index) wipe() {
 		x.shards[i] = nil
 	}
 	x.size = 0
+	x.births = nil
 }
 
 type hit struct {

@@ -346,5 +346,8 @@ func describeMatches(w *cli.Text, list string, m *api.FaceMatches) {
 	for _, c := range m.Candidates {
 		w.Printf("  %s  %s  similarity %.4f  FMR ≤ %.1e  FPIR ≤ %.1e\n", cli.OneLine(cli.ValueOr(c.Session, cli.ValueOr(c.Entry, ""))),
 			cli.OneLine(c.Subject), c.Similarity, c.Fmr, c.Fpir)
+		if c.Basis != nil {
+			w.Printf("    found by %s, threshold %.4f\n", cli.OneLine(string(*c.Basis)), cli.ValueOr(c.Threshold, 0))
+		}
 	}
 }
