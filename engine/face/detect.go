@@ -93,13 +93,17 @@ const (
 )
 
 // Detect returns the faces in p, largest first. If it finds no upright face, it tries the picture rotated by
-// quarter turns. If that finds none, it searches four overlapping tiles for small faces.
+// quarter turns. If that finds none, it searches four overlapping tiles for small faces, and at last the shadows.
 func (a *Analyser) Detect(ctx context.Context, p *picture.Picture) ([]Face, error) {
-	return a.DetectRotated(ctx, p, 0)
+	faces, err := a.DetectRotated(ctx, p, 0)
+	if err != nil || len(faces) > 0 {
+		return faces, err
+	}
+	return a.detectInBacklight(ctx, p)
 }
 
 // DetectRotated is Detect for a picture that is probably upright after 0 to 3 clockwise quarter turns. The face alone does not
-// always show that, but a document's text does.
+// always show that, but a document's text does. It does not search the shadows, because a portrait is as bright as its page.
 func (a *Analyser) DetectRotated(ctx context.Context, p *picture.Picture, quarters int) ([]Face, error) {
 	v, boxes, largest, err := a.detectUpright(ctx, p, quarters)
 	if err == nil && largest == nil {

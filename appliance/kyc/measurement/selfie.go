@@ -75,7 +75,7 @@ func (v *verification) findSelfieFace(ctx context.Context, in Evidence) (*shot, 
 		return nil, err
 	}
 	defer v.clock.startStage("face")()
-	found, err := p.detectFaces(ctx, v.v.engine.Faces, 0)
+	found, err := p.detectPeople(ctx, v.v.engine.Faces)
 	v.faces, v.foreground = len(found), len(face.Foreground(found))
 	if v.faces > 0 {
 		v.selfie, err = p.align(v.v.engine.Faces, found[0])

@@ -58,7 +58,13 @@ func (s *shot) rectify(o *document.Outline) *shot {
 	return part
 }
 
-// detectFaces returns the faces, largest first.
+// detectPeople returns the faces in a selfie, largest first.
+func (s *shot) detectPeople(ctx context.Context, by *face.Analyser) ([]face.Face, error) {
+	type key struct{ by *face.Analyser }
+	return remember(s, key{by}, func() ([]face.Face, error) { return by.Detect(ctx, s.Picture) })
+}
+
+// detectFaces returns the faces on a document, largest first.
 func (s *shot) detectFaces(ctx context.Context, by *face.Analyser, quarters int) ([]face.Face, error) {
 	type key struct {
 		by       *face.Analyser
