@@ -94,13 +94,15 @@ func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.R
 	return read, fragment
 }
 
-// readFields reads a known design by its boxes, and any other by the general reader. If the boxes do not give the holder, the picture
-// is poor, and the general reader could only guess.
+// readFields reads a known design by its boxes, and any other by the general reader.
 func (s *side) readFields(ctx context.Context, sh *printed.Sheet) (_ layout.Reading, respelled []string) {
 	if fit := sh.Fit(ctx, s.layouts, s.options.Layouts, s.whole.Picture); fit != nil {
-		s.boxes = s.placeBoxes(sh, fit)
-		return sh.ReadByBoxes(ctx, fit, s.whole.Picture, s.today)
+		return s.readByBoxes(ctx, sh, fit)
 	}
+	return s.readByGeneralReader(ctx, sh)
+}
+
+func (s *side) readByGeneralReader(ctx context.Context, sh *printed.Sheet) (_ layout.Reading, respelled []string) {
 	sh.DivideByType(ctx)
 	return sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
 }

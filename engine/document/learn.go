@@ -89,13 +89,16 @@ func (r *Reader) Learn(examples []layout.Example, about layout.About, today time
 	return r.layouts.Learn(examples, about, today)
 }
 
-// Comparison says how a reading differs from the known values of its card. The fields are name, birth and number.
+// ComparedName is the field of a Comparison that stands for the whole name.
+const ComparedName = "name"
+
+// Comparison says how a reading differs from the known values of its card. The fields are name, birth, number and expiry.
 type Comparison struct {
 	Missing   []string          `json:"missing,omitempty"`
 	Differing map[string]string `json:"differing,omitempty"` // what was read
 }
 
-// CompareWith compares the name, in any order and without accents, and the date of birth and the number if they are known.
+// CompareWith compares the name, in any order and without accents, and the dates and the number if they are known.
 func (d *Document) CompareWith(known layout.Known) (c Comparison) {
 	check := func(field, got string, isRight bool) {
 		switch {
@@ -114,8 +117,9 @@ func (d *Document) CompareWith(known layout.Known) (c Comparison) {
 	if !isRight && d.Uncertain[FieldGiven] != "" {
 		name = ""
 	}
-	check("name", name, isRight)
+	check(ComparedName, name, isRight)
 	check(FieldBirth, values[FieldBirth], known.Birth == "" || values[FieldBirth] == known.Birth)
+	check(FieldExpiry, values[FieldExpiry], known.Expiry == "" || values[FieldExpiry] == known.Expiry)
 
 	got := values[FieldNumber]
 	check(FieldNumber, got, len(known.Numbers) == 0 || slices.ContainsFunc(known.Numbers, func(number string) bool {
@@ -138,6 +142,21 @@ func comparableWords(name string) []string {
 
 // Boxes returns where a learned layout has looked for the fields, in original pixels.
 func (d *Document) Boxes() []layout.FieldBox { return d.boxes }
+
+// readByBoxes reads a known design, and asks the general reader for what the boxes do not give.
+func (s *side) readByBoxes(ctx context.Context, sh *printed.Sheet, fit *layout.Fit) (_ layout.Reading, respelled []string) {
+	s.boxes = s.placeBoxes(sh, fit)
+	read, respelled := sh.ReadByBoxes(ctx, fit, s.whole.Picture, s.today)
+	if !fit.NeedsGeneralReader(read) {
+		return read, respelled
+	}
+
+	general, certain := s.readByGeneralReader(ctx, sh)
+	if !fit.HasNames() {
+		respelled = certain
+	}
+	return fit.Complete(read, general), respelled
+}
 
 func (s *side) placeBoxes(sh *printed.Sheet, fit *layout.Fit) []layout.FieldBox {
 	boxes := fit.Boxes()

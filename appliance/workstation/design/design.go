@@ -4,13 +4,11 @@
 package design
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"image"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/kyc/customerfile"
@@ -50,6 +48,10 @@ type Report struct {
 	// HeldOut is the result of layouts that were learned without the picture's holder, and General that without any.
 	HeldOut Rate `json:"held_out"`
 	General Rate `json:"without_layout"`
+	// LeftToGeneral holds the fields that have no box, because the general reader has read them better.
+	LeftToGeneral []string `json:"left_to_general_reader"`
+	// Gains is false if the general reader has read all pictures too, so that they cannot show what the layout is good for.
+	Gains bool `json:"gains"`
 	// Disputed counts for each field the pictures whose captions give another value than the boxes. If most do, a column may be mislabelled.
 	Disputed map[string]int `json:"disputed"`
 }
@@ -80,6 +82,9 @@ type Picture struct {
 	known   layout.Known
 	page    *picture.Picture
 	scan    *document.Scan
+
+	heldOut         *layout.Layout // learned without its holder; nil if that has failed
+	tested, general *document.Document
 }
 
 // Skipped is a row that was not learned from.
@@ -88,10 +93,10 @@ type Skipped struct {
 	Why  string `json:"why"`
 }
 
-// Learn returns the layout of the design that most rows show. With an error that wraps layout.ErrUnlearned, the report says which rows
-// were skipped.
+// Learn returns the layout of the design that most rows show, unless it gains nothing. With an error that wraps layout.ErrUnlearned, the
+// report says which rows were skipped.
 func Learn(ctx context.Context, c Config) (*Report, error) {
-	r := &Report{Pictures: []*Picture{}, Skipped: []Skipped{}, Disputed: map[string]int{}}
+	r := &Report{Pictures: []*Picture{}, Skipped: []Skipped{}, LeftToGeneral: []string{}, Disputed: map[string]int{}}
 	defer func() { slices.SortFunc(r.Skipped, func(a, b Skipped) int { return a.Line - b.Line }) }()
 	if err := r.study(ctx, c); err != nil {
 		return nil, err
@@ -214,64 +219,3 @@ func knownOf(row customerfile.Customer) layout.Known {
 	}
 	return k
 }
-
-// test leaves each holder out once, and draws the boxes.
-func (r *Report) test(ctx context.Context, c Config) error {
-	holders := r.holders()
-	for fold := range min(len(holders), mostFolds) {
-		isTested := func(p *Picture) bool { return slices.Index(holders, p.example.Holder)%mostFolds == fold }
-		var own []*layout.Layout
-		if file, _, err := c.learn(slices.DeleteFunc(slices.Clone(r.Pictures), isTested)); err == nil { // If not, the general reader is tested.
-			l, err := layout.Parse(file)
-			if err != nil {
-				return err
-			}
-			own = append(own, l)
-		}
-		for _, p := range r.Pictures {
-			if !isTested(p) {
-				continue
-			}
-			if err := r.testPicture(ctx, c, p, own); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (r *Report) testPicture(ctx context.Context, c Config, p *Picture, heldOut []*layout.Layout) (err error) {
-	read := func(own ...*layout.Layout) *document.Document {
-		options := document.Options{Today: c.Now(), Text: document.TextCompared, Layouts: own}
-		all, _, failed := c.Engine.Documents.ReadScans(ctx, []*document.Scan{p.scan}, options)
-		err = cmp.Or(err, failed)
-		if err != nil {
-			return nil
-		}
-		return all[0]
-	}
-	tested := read(heldOut...)
-	general := read()
-	final := read(r.Layout)
-	if err != nil {
-		return err
-	}
-
-	p.Comparison = tested.CompareWith(p.known)
-	r.HeldOut.add(p.Comparison)
-	r.General.add(general.CompareWith(p.known))
-	for _, field := range []string{document.FieldSurname, document.FieldBirth, document.FieldExpiry} {
-		isDivided := field != document.FieldSurname || final.Fields[document.FieldGiven].Value != ""
-		if isDivided && areUnrelated(final.Fields[field].Value, general.Fields[field].Value) {
-			r.Disputed[field]++
-		}
-	}
-	if boxes := final.Boxes(); boxes != nil {
-		p.Drawing = drawBoxes(p.page, boxes)
-	}
-	p.page, p.scan = nil, nil
-	return nil
-}
-
-// areUnrelated reports whether neither of two values is a part of the other, as an empty one is.
-func areUnrelated(a, b string) bool { return !strings.Contains(a, b) && !strings.Contains(b, a) }

@@ -144,7 +144,11 @@ func (a alignment) isConvincing(f *file, lines []Line) bool {
 		weight := n * m.At[3] * m.At[3]
 		letters, all = letters+n, all+weight
 		replaced := 0.0 // the score of other print in its place
-		for _, l := range lines {
+		own := slices.IndexFunc(a.inPlace, func(s sighting) bool { return s.mark == i })
+		for k, l := range lines {
+			if own >= 0 && a.inPlace[own].line != k { // The rows of a caption in two languages overlap.
+				continue
+			}
 			l = l.through(a.toDesign)
 			if m.isUnder(l, m.At[3]/2) && (!m.mayBe(l) || m.lacksWordIn(l)) {
 				replaced = max(replaced, l.Score)
@@ -157,7 +161,7 @@ func (a alignment) isConvincing(f *file, lines []Line) bool {
 		switch {
 		case n >= word && (hasOtherHeading || hasOtherCaption):
 			return false
-		case slices.ContainsFunc(a.inPlace, func(s sighting) bool { return s.mark == i }):
+		case own >= 0:
 			found += weight
 		case replaced >= legible: // It may be a value that most holders share.
 			against += weight

@@ -130,12 +130,12 @@ type Use struct {
 // Uses returns the use of each line, so that only the values need a careful reading.
 func (f *Fit) Uses(lines []Line) []Use {
 	moved, uses := f.move(lines), make([]Use, len(lines))
-	for _, r := range f.layout.file.Fields {
+	for field, r := range f.layout.file.Fields {
 		for _, b := range r.Boxes {
 			inside := linesIn(moved, b, r.Size)
 			for i := range moved {
 				if l := &moved[i]; slices.Contains(inside, l) {
-					uses[i] = Use{true, r.Script, l.X < b.left()-r.Size}
+					uses[i] = Use{true, r.Script, l.X < b.left()-r.Size || (!isName(field) && l.X+l.W > b.right()+r.Size)}
 				}
 			}
 		}

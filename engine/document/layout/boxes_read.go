@@ -20,6 +20,9 @@ func (f *Fit) Read(lines []Line, today time.Time) Reading {
 	p.padsDates = p.hasPaddedDate(lines)
 	_, p.printsGivenNames = f.layout.file.Fields[GivenNames]
 	for field, r := range f.layout.file.Fields {
+		if field == Number {
+			r.Boxes = []Box{f.numberBox()}
+		}
 		c, isSure := p.readBoxes(lines, field, r)
 		if field == fullName {
 			field, c.isWhole = Surname, true
@@ -50,7 +53,12 @@ func (p *page) readBoxes(lines []Line, field string, r rule) (_ candidate, isSur
 	}
 	b := r.Boxes[0]
 	inside := linesIn(lines, b, r.Size)
-	c := p.valueIn(inside, field, b, r.Size)
+	var c candidate
+	if field == Number && p.patterns[Number] != nil {
+		c = p.numberIn(inside, b, r.Size)
+	} else {
+		c = p.valueIn(inside, field, b, r.Size)
+	}
 	if c.in != nil || field != Number || r.Mask {
 		return c, c.in == nil || field == Sex || !r.beginsLate(inside[0], b)
 	}

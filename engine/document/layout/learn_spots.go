@@ -177,6 +177,13 @@ func (s *spot) room(all []*lesson, chosen map[string][]*spot, mayGrow, growsLeft
 		left = min(left, designWidth-edge)
 	}
 
+	// The margin of a value may hold the first letter of a caption that touches it, and the box must end before that.
+	const overlap = 0.7 // sizes, which the margins of both may share
+	shortest := last
+	if !mayGrow {
+		shortest -= s.size / 4
+	}
+
 	// One picture's neighbour may be a stain, so each edge is the nearest that a second picture bears out.
 	var lefts, rights, bottoms []float64
 	for _, l := range all {
@@ -185,8 +192,8 @@ func (s *spot) room(all []*lesson, chosen map[string][]*spot, mayGrow, growsLeft
 			switch dy := o.middle() - s.y; {
 			case math.Abs(dy) < 0.5*s.size && o.right() < first+s.size/2:
 				own[0] = max(own[0], min((o.right()+first)/2, first))
-			case math.Abs(dy) < 0.5*s.size && o.left() > s.right():
-				own[2] = min(own[2], max(o.left()-s.size/4, last))
+			case math.Abs(dy) < 0.5*s.size && o.left() > s.right()-overlap*s.size:
+				own[2] = min(own[2], max(o.left()-s.size/4, shortest))
 			case dy > 0.5*s.size && o.left() < last && o.right() > first:
 				own[3] = min(own[3], max(o.top(), top+s.size))
 			}

@@ -82,6 +82,9 @@ func (s *Sheet) ReadByBoxes(ctx context.Context, fit *layout.Fit, whole *picture
 	s.read(ctx, func(l *Line) bool { return uses[l].IsValue })
 	interpret := func(lines []layout.Line) layout.Reading { return fit.Read(lines, today) }
 	read := s.readValues(ctx, interpret)
+	if read.Fields[layout.Number].Value == "" && s.cutOutNumber(ctx, fit) {
+		read = s.readValues(ctx, interpret)
+	}
 	switch {
 	case isCyrillic:
 		return r.inOwnLetters(read)
@@ -89,6 +92,31 @@ func (s *Sheet) ReadByBoxes(ctx context.Context, fit *layout.Fit, whole *picture
 		return read, nil
 	}
 	return s.RespellNames(ctx, whole, read, interpret)
+}
+
+// cutOutNumber replaces the line of a number that is joined to a caption by the number alone, and reports whether there was one. A legible
+// line stays, because then the doubt is about the number's own characters.
+func (s *Sheet) cutOutNumber(ctx context.Context, fit *layout.Fit) bool {
+	const legible = 0.8 // Layouts take values from this score.
+	i, from, to, ok := fit.JoinedNumber(s.roughLines())
+	if !ok {
+		return false
+	}
+	whole := s.levelLines()[i]
+	if s.upright(whole).Score >= legible {
+		return false
+	}
+
+	part := whole.Box
+	if s.IsFlipped(part) {
+		part.Along = part.Along.Times(-1)
+	}
+	part.Centre = part.Centre.Add(part.Along.Times(part.Long * (from + to - 1) / 2))
+	part.Long *= to - from
+	alone := NewSheet(ctx, s.work, s.View, []geom.Box{part}, s.Right).Lines
+	s.Lines = append(slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return l == whole }), alone...)
+	s.read(ctx, func(l *Line) bool { return slices.Contains(alone, l) })
+	return true
 }
 
 func (s *Sheet) cyrillicRespelling(whole *picture.Picture, state string) respelling {

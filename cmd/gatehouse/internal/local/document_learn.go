@@ -48,7 +48,8 @@ document_front, surname and given_name (or name), birth_date and document_number
 you have it, document_expiry. Write names in the script that the card prints.
 
 The command tests itself: it learns without each holder in turn, reads that holder's
-card, and compares it with the file.
+card, and compares it with the file. A field that the general reader reads better gets no
+box. If some cards are not read and the layout does not help, it is refused.
 
 Example:
   gatehouse document learn cards/known.csv --name voter-card --issuer UTO --out voter`,
@@ -110,7 +111,7 @@ func (o *learnOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 	if err := o.write(r); err != nil {
 		return err
 	}
-	warnOfLayout(c, r.Layout)
+	warnOfLayout(c, r)
 	for _, field := range slices.Sorted(maps.Keys(r.Disputed)) {
 		if n := r.Disputed[field]; 2*n > len(r.Pictures) {
 			c.Warn(fmt.Sprintf("without the layout, %d cards give another %s than your file: look at its box, and at that column", n, field))
@@ -149,18 +150,21 @@ func (o *learnOptions) write(r *design.Report) error {
 	return os.WriteFile(filepath.Join(o.out, layoutFile), r.File, 0o600)
 }
 
-// warnOfLayout says what would send every card to review.
-func warnOfLayout(c *cli.Call, l *layout.Layout) {
+// warnOfLayout says what would send every card to review, or make the layout needless.
+func warnOfLayout(c *cli.Call, r *design.Report) {
+	l := r.Layout
+	lacks := func(field string) bool { return !l.HasBox(field) && !slices.Contains(r.LeftToGeneral, field) }
 	for _, lack := range []struct {
 		isLacking bool
 		advice    string
 	}{
 		{l.Type == "", "the cards' title does not say their type, which a proof needs: give --type"},
 		{l.Issuer == "", "the cards' heading does not name their country, which a proof needs: give --issuer"},
-		{!slices.Contains(l.FieldNames(), layout.Birth), "no date of birth was found: check the column birth_date"},
-		{!slices.Contains(l.FieldNames(), layout.Number), "no number was found: check the column document_number"},
-		{!slices.Contains(l.FieldNames(), layout.Expiry) && !l.IsLifelong(),
+		{lacks(layout.Birth), "no date of birth was found: check the column birth_date"},
+		{lacks(layout.Number), "no number was found: check the column document_number"},
+		{lacks(layout.Expiry) && !l.IsLifelong(),
 			"no expiry was found: add the column document_expiry, or if the card has none, set lifelong in the layout"},
+		{!r.Gains, "the general reader reads all these cards too, so they show no gain: use the layout only if it helps with harder pictures"},
 	} {
 		if lack.isLacking {
 			c.Warn(lack.advice)
@@ -177,6 +181,9 @@ func (o *learnOptions) describe(r *design.Report) string {
 	}
 	rate("Holders that were left out:", r.HeldOut)
 	rate("The same without a layout:", r.General)
+	if len(r.LeftToGeneral) > 0 {
+		w.Printf("Left to the general reader, which reads it better: %s.\n", cli.JoinCommas(r.LeftToGeneral))
+	}
 	for _, p := range r.Pictures {
 		if len(p.Missing) > 0 {
 			w.Printf("  line %d: not read: %s\n", p.Line, cli.JoinCommas(p.Missing))
