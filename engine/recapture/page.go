@@ -2,6 +2,7 @@ package recapture
 
 import (
 	"math"
+	"slices"
 
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
@@ -37,12 +38,39 @@ func locatePage(p *picture.Picture, d *document.Document, portrait face.Box) pag
 		if d.Mirrored {
 			area = area.Then(picture.Affine(-1, 0, float64(p.Width-1), 0, 1, 0))
 		}
-		whole := picture.Affine(1.11, 0, -0.055, 0, 1.29, -0.095).Then(area) // a passport's page, which is the tallest format
+		whole := picture.Affine(1.11, 0, -0.055, 0, 1.29, -0.195).Then(area) // a passport's page, which is the tallest format
 		if pg := (page{area, f, &whole}); pg.holdsFace() {
 			return pg
 		}
 	}
 	return page{areaBesideFace(portrait, towardsPrint(p, d, portrait)).Then(reduce), f, nil}
+}
+
+// core reports for each cell whether it lies on the portrait or on the print beside it. These belong to the document even if its
+// outline or its MRZ has run on into the lines of a newspaper under it.
+func (pg page) core() []bool {
+	const above, below, beside = 0.2, 0.5, 4 // in faces. A passport's page reaches further even if its portrait is the largest allowed.
+	back, _ := pg.area.Invert()
+	var us, vs []float64
+	for _, middle := range [][2]float64{{0, 0.5}, {1, 0.5}, {0.5, 0}, {0.5, 1}} {
+		u, v := back.Apply(pg.face.X+middle[0]*pg.face.W, pg.face.Y+middle[1]*pg.face.H)
+		us, vs = append(us, u), append(vs, v)
+	}
+	left, right := slices.Min(us), slices.Max(us)
+	top, bottom := slices.Min(vs), slices.Max(vs)
+	width, height := right-left, bottom-top
+	if left+right < 1 {
+		right = left + beside*width
+	} else {
+		left = right - beside*width
+	}
+
+	inside := make([]bool, cells)
+	for i := range inside {
+		u, v := (float64(i%columns)+0.5)/columns, (float64(i/columns)+0.5)/rows
+		inside[i] = u > left && u < right && v > top-above*height && v < bottom+below*height
+	}
+	return inside
 }
 
 // holdsFace reports whether the middle of the face lies on the page.
@@ -58,7 +86,7 @@ func areaAboveMRZ(mrz *document.MRZLocation) picture.Transform {
 	const height = 0.63
 	left, right := mrz[3], mrz[2]
 	x, y := right[0]-left[0], right[1]-left[1]
-	return picture.Affine(x, height*y, left[0], y, -height*x, left[1])
+	return picture.Affine(1, 0, 0, 0, -1, 1).Then(picture.Affine(x, height*y, left[0], y, -height*x, left[1]))
 }
 
 // towardsPrint returns the angle from the face to the middle of the lines that were read near it, which follows a rotated
@@ -100,7 +128,10 @@ func (pg page) width() float64 {
 
 // splitLumaChroma returns a pixel's luma, and its chroma as Cb + i·Cr (ITU-R BT.601).
 func splitLumaChroma(rgb []byte) (luma float64, chroma complex128) {
-	r, g, b := float64(rgb[0]), float64(rgb[1]), float64(rgb[2])
+	return lumaAndChroma(float64(rgb[0]), float64(rgb[1]), float64(rgb[2]))
+}
+
+func lumaAndChroma(r, g, b float64) (luma float64, chroma complex128) {
 	luma = 0.299*r + 0.587*g + 0.114*b
 	return luma, complex(0.564*(b-luma), 0.713*(r-luma))
 }

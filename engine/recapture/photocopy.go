@@ -12,45 +12,107 @@ import (
 // public specimen comes close to it, as do copies in very dim or strongly coloured light.
 const minColourfulness = 0.02
 
+// coreShare is the share of minColourfulness that the core of a passport's page must reach by itself. That of nine real copies in ten stays
+// below it, and that of the palest specimen has about twice as much.
+const coreShare = 0.6
+
+// colourMargin returns the page's colour as a multiple of its limit. A passport's page has colour all over, so colour that lies only
+// near its edges is that of the newspaper under a copy. A card may have none but a flag in its corner.
+func colourMargin(p *picture.Picture, pg page, isPassport bool) float64 {
+	c := samplePage(p, pg)
+	shown := c.uncovered()
+	margin := c.colourfulness(shown) / minColourfulness
+	if !isPassport {
+		return margin
+	}
+
+	left := 0.0
+	for i, isInside := range pg.core() {
+		if !isInside {
+			shown[i] = 0
+		}
+		left += shown[i]
+	}
+	if left < cells/5 { // Then the face is not the portrait, or too little of the print is in view.
+		return margin
+	}
+	return min(margin, c.colourfulness(shown)/(coreShare*minColourfulness))
+}
+
 // A pageColours holds the colour of each cell, in fractions of the paper's brightness.
 type pageColours struct {
 	brightness        []float64 // the mean of the channels, because luma nearly vanishes under a blue or purple lamp
 	chroma            plane
 	onFace, inPicture []bool
-	hasEdges          bool // The document's edges are known, so the cells do not reach far beyond them.
+	paper             float64 // its level
+	hasEdges          bool    // The document's edges are known, so the cells do not reach far beyond them.
 }
 
 func samplePage(p *picture.Picture, pg page) pageColours {
 	grid := picture.Affine(1.0/columns, 0, 0.5/columns, 0, 1.0/rows, 0.5/rows).Then(pg.area)
-	small := p.Extract(columns, rows, grid, picture.Replicate)
-	c := pageColours{make([]float64, cells), make(plane, cells), make([]bool, cells), make([]bool, cells), pg.whole != nil}
-	for i := range cells {
-		px := small.Pix[3*i:]
-		c.brightness[i] = (float64(px[0]) + float64(px[1]) + float64(px[2])) / 3
-		_, c.chroma[i] = splitLumaChroma(px)
+	c := pageColours{make([]float64, cells), make(plane, cells), make([]bool, cells), make([]bool, cells), 0, pg.whole != nil}
+	for i, rgb := range withoutClipping(p.Extract(columns, rows, grid, picture.Replicate)) {
+		c.brightness[i] = (rgb[0] + rgb[1] + rgb[2]) / 3
+		_, c.chroma[i] = lumaAndChroma(rgb[0], rgb[1], rgb[2])
 		x, y := grid.Apply(float64(i%columns), float64(i/columns))
 		c.onFace[i] = x >= pg.face.X && y >= pg.face.Y && x < pg.face.X+pg.face.W && y < pg.face.Y+pg.face.H
 		c.inPicture[i] = x >= 0 && y >= 0 && x < float64(p.Width) && y < float64(p.Height)
 	}
-	paper := max(quantile(slices.Clone(c.brightness), 0.9), 1)
+	c.paper = max(quantile(slices.Clone(c.brightness), 0.9), 1)
 	for i := range cells {
-		c.brightness[i] /= paper
-		c.chroma[i] = scaleComplex(c.chroma[i], 1/paper)
+		c.brightness[i] /= c.paper
+		c.chroma[i] = scaleComplex(c.chroma[i], 1/c.paper)
 	}
 	return c
 }
 
-// colourfulness returns the chroma that belongs to the print, as a fraction of the paper's brightness. It is that of the
+// withoutClipping returns the colours of the cells. A strongly coloured lamp drives one channel to its limit on the paper and not on the
+// toner, which makes two hues of grey print. That channel is then estimated from the others, which still show the colours of real ink.
+// That costs a pale document much of its colour, so it is not done in warm or cool white light, in which honest people take pictures.
+func withoutClipping(page *picture.Picture) [][3]float64 {
+	const (
+		clipped = 240 // Cameras bend their curve before they reach 255.
+		strong  = 80  // levels above the weakest channel. White light that is too bright clips all three.
+		enough  = cells / 10
+	)
+	colours := make([][3]float64, cells)
+	var counts [3]int
+	var sums [3]float64
+	for i := range colours {
+		px := page.Pix[3*i:][:3]
+		isWhiteLight := px[1] >= min(px[0], px[2]) && px[1] <= max(px[0], px[2]) // From a candle to the sky, green lies in between.
+		for k, v := range px {
+			colours[i][k] = float64(v)
+			sums[k] += float64(v)
+			if v >= clipped && v-slices.Min(px) >= strong && !isWhiteLight {
+				counts[k]++
+			}
+		}
+	}
+
+	worst := slices.Index(counts[:], slices.Max(counts[:]))
+	if counts[worst] < enough {
+		return colours
+	}
+	a, b := (worst+1)%3, (worst+2)%3
+	for i, rgb := range colours {
+		colours[i][worst] = (rgb[a] + rgb[b]) * sums[worst] / max(sums[a]+sums[b], 1)
+	}
+	return colours
+}
+
+// colourfulness returns the chroma of the print in the shown cells, as a fraction of the paper's brightness. It is that of the
 // most colourful cells, because some genuine cards have no colour except for one flag or chip.
-func (c pageColours) colourfulness() float64 {
+func (c pageColours) colourfulness(shown []float64) float64 {
 	const (
 		enough = cells / 100 // a square of about 8 mm
 		// Cameras blur and compress chroma, and clip channels, so in coloured light the saturation of a copy varies. The
 		// allowance for that grows with the cast and the print's contrast, and weakens what remains under a strong cast.
 		// Both were set on real copies.
 		bleeding, strongCast = 0.75, 0.3
+		// Noise and rounding leave about one level of chroma, however dark the picture is. Below this level, that would pass for ink.
+		dimPaper = 70
 	)
-	shown := c.uncovered()
 	rest, cast := c.removeLight(shown)
 	level := localFit(shown, 2)(newPlane(func(i int) complex128 { return complex(c.brightness[i], 0) }))
 	mean := localFit(shown, 1)
@@ -66,7 +128,7 @@ func (c pageColours) colourfulness() float64 {
 		sizes[i] = math.Hypot(saturation/math.Hypot(1, strength*strength/(strongCast*strongCast)), imag(v))
 	}
 	slices.Sort(sizes)
-	return sizes[cells-enough]
+	return sizes[cells-enough] * min(1, c.paper/dimPaper)
 }
 
 // removeLight returns the chroma that toner on paper cannot explain, and the colour cast of each cell.

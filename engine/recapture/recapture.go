@@ -2,14 +2,15 @@
 // instead of the document: a monochrome photocopy, or a screen.
 //
 // Both checks look for physical traces and use no trained model. A colour copy,
-// and a screen whose pixels the camera does not resolve, leave none of these
-// traces and pass.
+// and a screen that shows neither its pixels nor its bezel, leave none of these
+// traces.
 package recapture
 
 import (
 	"slices"
 
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 )
@@ -32,8 +33,11 @@ type Result struct {
 	// Colour is false if the whole picture is grey, as from a scanner that was set
 	// to grey. NotPhotocopy then says nothing about the page.
 	Colour bool
-	// NotScreen is low if a pixel grid or a moiré covers the page, or a faint one runs across its edge.
+	// NotScreen is low if a pixel grid or a moiré covers the page, or a faint one runs across its edge. It is 0 with a bezel.
+	// Most real screens leave no such trace, so a high score rules nothing out.
 	NotScreen Score
+	// HasBezel means that the frame of a monitor or a phone surrounds the document.
+	HasBezel bool
 }
 
 // Examine scores the side of a document that has the portrait; the back of a genuine card may have no colour
@@ -45,11 +49,13 @@ func Examine(p *picture.Picture, d *document.Document, portrait face.Box) (Resul
 	if page.width() < minPageWidth {
 		return Result{}, false
 	}
-	return Result{
-		NotPhotocopy: marginToScore(samplePage(p, page).colourfulness() / minColourfulness),
-		Colour:       hasColour(p),
-		NotScreen:    marginToScore(1 / periodicity(p, page)),
-	}, true
+
+	isPassport := d.Place != nil && (d.MRZ == nil || d.MRZ.Format != mrz.TD1) // or another page with both the portrait and the MRZ
+	r := Result{NotPhotocopy: marginToScore(colourMargin(p, page, isPassport)), Colour: hasColour(p)}
+	if r.HasBezel = hasBezel(p, page); !r.HasBezel {
+		r.NotScreen = marginToScore(1 / periodicity(p, page))
+	}
+	return r, true
 }
 
 // hasColour reports whether a picture was taken in colour. Even for a grey page, a colour sensor leaves a

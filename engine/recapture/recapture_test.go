@@ -107,12 +107,15 @@ func TestExamine(t *testing.T) {
 }
 
 func TestPoorLightDoesNotMakeACopy(t *testing.T) {
-	s, _, portrait := passport(t)
+	s, d, portrait := passport(t)
 	for name, p := range map[string]*picture.Picture{
 		"a thumb and a pool of light": forgery.AddLamp(forgery.AddThumb(s.Image, 1), 1),
 		"pale and dim":                lit(faded(s.Image), func(_, _, _ float64) float64 { return 0.4 }),
 	} {
-		if got, ok := recapture.Examine(onTable(p, portrait)); !ok || got.NotPhotocopy.IsSuspect() {
+		scene, placed, face := onTable(p, portrait)
+		placed.Place = d.Place
+		got, ok := recapture.Examine(scene, placed, face)
+		if !ok || got.NotPhotocopy.IsSuspect() {
 			t.Errorf("%s: got %+v, %v; want no photocopy", name, got, ok)
 		}
 	}
@@ -130,6 +133,30 @@ func TestColourThatIsNotPrintedDoesNotHideACopy(t *testing.T) {
 			if !ok || !inScan.NotPhotocopy.IsSuspect() || !inOutline.NotPhotocopy.IsSuspect() {
 				t.Errorf("%s, seed %d: got %+v by the MRZ and %+v by the outline; want photocopies", name, seed, inScan, inOutline)
 			}
+		}
+	}
+}
+
+func TestACopyStaysOneOnAColourfulPageAndInPinkLight(t *testing.T) {
+	s, d, portrait := passport(t)
+	grey := forgery.Photocopy(s.Image, forgery.Grey, 1)
+	headline := func(x, y, channel float64) float64 { // Its letters are too thin to count as something that covers the page.
+		if y < portrait.Y-0.3*portrait.H && int(x/25)%2 == 0 && channel > 0 {
+			return 0.4
+		}
+		return 1
+	}
+	pink := picture.New(grey.Width, grey.Height)
+	for i, v := range grey.Pix {
+		lamp := 1 - 0.3*float64(i/3%grey.Width)/float64(grey.Width)
+		pink.Pix[i] = byte(min(255, float64(v)*lamp*[]float64{1.7, 0.6, 1}[i%3]))
+	}
+
+	for name, p := range map[string]*picture.Picture{"a headline within the outline": lit(grey, headline), "a lamp that clips red": pink} {
+		scene, placed, face := onTable(p, portrait)
+		placed.Place = d.Place
+		if got, ok := recapture.Examine(scene, placed, face); !ok || !got.NotPhotocopy.IsSuspect() {
+			t.Errorf("%s: got %+v, %v; want a photocopy", name, got, ok)
 		}
 	}
 }

@@ -33,10 +33,11 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 		t.Errorf("number: %+v", f)
 	}
 	for _, name := range []string{ruleset.ExpectedName, ruleset.ExpectedBirth, ruleset.MinimumAge, ruleset.Unexpired, ruleset.NotPhotocopy,
-		ruleset.NotScreen, ruleset.Match} {
+		ruleset.Match} {
 		got := signal(t, r, name)
 		assert.Equal(t, engine.Passed, got.Status, "Status: %+v", got)
 	}
+	assert.Equal(t, engine.Unavailable, signal(t, r, ruleset.NotScreen).Status, "a screen, which nothing rules out")
 	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || !slices.Contains(r.Holder.Names, "EMEKA ZOLTOWSKA") {
 		t.Errorf("waived: %v; screened: %q", r.Assurance.Waived, r.Holder.Names)
 	}

@@ -171,5 +171,13 @@ func (v *verification) addRecaptureSignals(l *signalList) {
 	}
 	l.addMeasured(ruleset.NotPhotocopy, float64(r.NotPhotocopy), recapture.Threshold, !r.NotPhotocopy.IsSuspect(), 0)
 	l.addFact(ruleset.Colour, r.Colour, 0)
-	l.addMeasured(ruleset.NotScreen, float64(r.NotScreen), recapture.Threshold, !r.NotScreen.IsSuspect(), 0)
+
+	screen := l.addMeasured(ruleset.NotScreen, float64(r.NotScreen), recapture.Threshold, false, 0)
+	switch {
+	case r.HasBezel:
+		screen.Note = "the frame of a monitor or a phone surrounds the document"
+	case !r.NotScreen.IsSuspect(): // Most real screens leave no trace, so the check can fail but never pass.
+		screen.Status = engine.Unavailable
+		screen.Note = "no sign of a screen was found, which does not rule one out"
+	}
 }

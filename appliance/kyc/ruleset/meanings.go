@@ -31,7 +31,7 @@ func Meanings() map[string]string {
 		Ghost:            "The ghost portrait shows the person of the portrait",
 		NotPhotocopy:     "The picture does not look like one of a photocopy",
 		Colour:           "The picture was taken in colour",
-		NotScreen:        "The picture does not look like one of a screen",
+		NotScreen:        "The picture is not one of a screen. That cannot be shown, so it is unavailable unless it fails",
 		Validity:         "The validity period is plausible for the type of document and the holder's age",
 		NotSpecimen:      "The document has no fictional issuer, specimen overprint or all-zero number",
 		NotSampleName:    "The name is not one that issuers print on specimens",

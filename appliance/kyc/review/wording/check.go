@@ -20,6 +20,8 @@ func Finding(s *engine.Signal) string {
 		return c.topic + ": " + c.failed + ", waived"
 	case s.Status == engine.Passed:
 		return c.topic + ": " + c.passed
+	case s.Status != engine.Failed && s.Name == ruleset.NotScreen && s.Value != nil:
+		return c.topic + ": " + c.passed + ", but not ruled out"
 	case s.Status != engine.Failed:
 		return c.topic + ": not checked"
 	case s.Unit == alerts && s.Value != nil:
