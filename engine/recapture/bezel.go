@@ -10,7 +10,7 @@ type frame [4]*band
 
 // hasBezel reports whether a document lies within the dark frame of a monitor or a phone.
 //
-// Darkness alone says nothing, because people lay documents on dark things. A desk or a keyboard has no narrow, even rim. A mat, a wallet
+// Darkness alone says nothing, because people lay documents on dark things. A table or a keyboard has no narrow, even rim. A mat, a wallet
 // or a passport's cover may have one, but it touches the document, and lacks a phone's shape. The lines of a cloth cross at its corners.
 func hasBezel(p *picture.Picture, pg page) bool {
 	const nearest = 3 // bands of each edge, for a title bar and a toolbar before the bezel

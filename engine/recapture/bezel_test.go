@@ -16,7 +16,7 @@ type patch struct {
 }
 
 func TestHasBezel(t *testing.T) {
-	const desk, black, lit = 150, 20, 215
+	const table, black, lit = 150, 20, 215
 	document := patch{300, 270, 700, 530, 235}
 	var cloth []patch
 	for at := 210; at < 800; at += 560 {
@@ -32,9 +32,9 @@ func TestHasBezel(t *testing.T) {
 		{"a monitor whose foot is cut off", []patch{{100, 100, 900, 900, black}, {125, 125, 875, 900, lit}}, true},
 		{"an upright phone", []patch{{280, 60, 720, 740, black}, {300, 100, 700, 700, lit}}, true},
 		{"a phone with black bars", []patch{{190, 252, 810, 548, black}}, true},
-		{"a desk", nil, false},
-		{"a dark desk", []patch{{0, 0, 1000, 800, black}}, false},
-		{"a sheet on a dark desk", []patch{{0, 0, 1000, 800, black}, {200, 150, 800, 650, lit}}, false},
+		{"a table", nil, false},
+		{"a dark table", []patch{{0, 0, 1000, 800, black}}, false},
+		{"a sheet on a dark table", []patch{{0, 0, 1000, 800, black}, {200, 150, 800, 650, lit}}, false},
 		{"a mat", []patch{{200, 170, 800, 630, black}}, false},
 		{"a long mat", []patch{{80, 200, 920, 600, black}}, false},
 		{"a card holder", []patch{{280, 250, 720, 550, black}}, false},
@@ -42,7 +42,7 @@ func TestHasBezel(t *testing.T) {
 		{"a checked cloth", cloth, false},
 	} {
 		p := picture.New(1000, 800)
-		for _, one := range append(append([]patch{{0, 0, 1000, 800, desk}}, tt.scene...), document) {
+		for _, one := range append(append([]patch{{0, 0, 1000, 800, table}}, tt.scene...), document) {
 			r := image.Rect(one.left, one.top, one.right, one.bottom).Intersect(p.Bounds())
 			for y := r.Min.Y; y < r.Max.Y; y++ {
 				for i := 3 * r.Min.X; i < 3*r.Max.X; i++ {
