@@ -2792,7 +2792,7 @@ type ExpectedIdentity struct {
 
 // FaceCandidate defines model for FaceCandidate.
 type FaceCandidate struct {
-	// Basis Set if a verification has found this customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
+	// Basis Set if a verification has found a customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
 	Basis *FaceCandidateBasis `json:"basis,omitempty"`
 
 	// Entry Blocklist entry
@@ -2818,7 +2818,7 @@ type FaceCandidate struct {
 	Threshold *float64 `json:"threshold,omitempty"`
 }
 
-// FaceCandidateBasis Set if a verification has found this customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
+// FaceCandidateBasis Set if a verification has found a customer only by the mean of selfie and portrait, by the same date of birth, or by both. With a mean, `similarity` is that of the means
 type FaceCandidateBasis string
 
 // FaceChange defines model for FaceChange.

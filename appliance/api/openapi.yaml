@@ -8931,13 +8931,14 @@ components:
         similarity: {type: number, format: double, description: "Cosine, -1 to 1"}
         fmr: {type: number, format: double, description: "False match rate of this similarity between any two people, like `threshold_fmr`"}
         fpir: {type: number, format: double, description: The same for a search in a list of this size}
-        basis:
-          type: string
-          enum: [mean, birth, mean_and_birth]
-          description: >-
-            Set if a verification has found this customer only by the mean of selfie and portrait, by the same date of birth,
-            or by both. With a mean, `similarity` is that of the means
+        basis: {$ref: "#/components/schemas/FaceCandidateBasis"}
         threshold: {type: number, format: double, description: "Set with `basis`, in place of the list's threshold"}
+    FaceCandidateBasis:
+      type: string
+      enum: [mean, birth, mean_and_birth]
+      description: >-
+        Set if a verification has found a customer only by the mean of selfie and portrait, by the same date of birth,
+        or by both. With a mean, `similarity` is that of the means
     BlocklistForm:
       type: object
       description: "Besides `reason`, exactly one of `face` and `session` is required."
