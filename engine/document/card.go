@@ -138,7 +138,8 @@ func (s *side) readLicenceLine(ctx context.Context) {
 	if err != nil { // Then it is no such line.
 		return
 	}
-	if printed := ocr.Alphanumeric(s.Fields[FieldNumber].Value); f.Number == "" && len(printed) >= minLicenceNumber && strings.Contains(f.Optional, printed) {
+	printed := ocr.Alphanumeric(cmp.Or(s.Fields[FieldNumber].Value, s.Uncertain[FieldNumber])) // The line is a second place.
+	if f.Number == "" && len(printed) >= minLicenceNumber && strings.Contains(f.Optional, printed) {
 		f.Number = printed
 	}
 	values := map[string]string{FieldNumber: f.Number, FieldIssuer: f.Issuer, FieldExpiry: f.Expiry.ISO}

@@ -67,3 +67,18 @@ func TestTitleGivesTheTypeOfAnUnusualCode(t *testing.T) {
 		assert.Equal(t, byCode, s.TypeByCode(), "%s: the type of the indexes", c.code)
 	}
 }
+
+func TestOnlyAClearAndConfirmedMRZIsIrregular(t *testing.T) {
+	for name, c := range map[string]struct{ isListed, isClear, isConfirmed, want bool }{
+		"an unknown country":    {false, true, true, true},
+		"one that is blurred":   {false, false, true, false},
+		"one without its print": {false, true, false, false},
+		"only a lack of a grid": {true, true, true, false},
+	} {
+		d := untrustedCard(t, "ID")
+		d.MRZ.Listed = c.isListed
+		d.MRZ.Clear = c.isClear
+		d.Print = &PrintCheckResult{Sufficient: c.isConfirmed}
+		assert.Equal(t, c.want, d.IsIrregular(), name)
+	}
+}

@@ -98,6 +98,9 @@ func (v *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took f
 	if v.document.Trusted && !reading.Trusted {
 		s.Note += "; confirmed by the printed text"
 	}
+	if v.document.IsIrregular() {
+		l.addFact(ruleset.MRZStandard, false, 0)
+	}
 	birth, expiry := &reading.Fields.Birth, &reading.Fields.Expiry
 	l.addFact(ruleset.Dates, birth.Possible && (expiry.Possible || expiry.Unlimited || expiry.Absent), took)
 	l.addFact(ruleset.Century, !birth.Uncertain, took)

@@ -82,6 +82,8 @@ func ShortReason(code string) string {
 		return "Ghost portrait differs"
 	case "document.hidden":
 		return "MRZ obscured"
+	case "document.irregular_mrz":
+		return "MRZ not standard"
 	case "document.no_expiry", "document.expiry_unread":
 		return "No expiry date"
 	case "document.no_mrz":

@@ -37,7 +37,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if err != nil {
 		return Decision{}, err
 	}
-	held = r.adaptWithoutMRZ(held, f)
+	held = r.reviewIrregularMRZ(r.adaptWithoutMRZ(held, f), f)
 	held = r.downgradeMinor(ctx, r.downgradePresence(ctx, dropFollowingRetakes(held, f), signals), signals)
 	held = r.downgradeLookAlike(ctx, held, signals)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {

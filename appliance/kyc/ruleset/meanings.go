@@ -18,6 +18,7 @@ func Meanings() map[string]string {
 		Unreflected:      "No reflection hides the MRZ",
 		MRZValid:         "The check digits of the MRZ are right",
 		MRZTrusted:       "The MRZ was read with enough certainty",
+		MRZStandard:      "Only present as a failure: the MRZ is clear and confirmed, but a check digit, a code or a character departs from the standard",
 		Dates:            "The dates of birth and of expiry are possible",
 		Century:          "The century of birth is certain",
 		ExpiryNamed:      "The document states when it expires, or that it never does",

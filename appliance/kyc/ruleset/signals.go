@@ -15,6 +15,7 @@ const (
 	MRZ          = "document.zone"
 	MRZValid     = "document.zone.valid"
 	MRZTrusted   = "document.zone.trusted"
+	MRZStandard  = "document.zone.standard" // only present if it fails: the MRZ was read clearly, but departs from the standard
 	Dates        = "document.dates"
 	Unexpired    = "document.unexpired"
 	Portrait     = "document.portrait"
@@ -181,6 +182,7 @@ func Signals() []Signal {
 		{Name: Unreflected, Label: "No reflection on the MRZ", Unit: Fact, Picture: MRZSide},
 		{Name: MRZValid, Label: "Check digits", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: MRZSide},
 		{Name: MRZTrusted, Label: "MRZ read with certainty", Unit: "probability", AuditAction: audit.DocumentProcess, Picture: MRZSide},
+		{Name: MRZStandard, Label: "MRZ follows the standard", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: MRZSide},
 		{Name: Dates, Label: "Dates plausible", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: MRZSide},
 		{Name: Century, Label: "Century of birth certain", Unit: Fact, Picture: MRZSide},
 		{Name: ExpiryNamed, Label: "Document has an expiry date", Unit: Fact, Picture: MRZSide},

@@ -29,6 +29,7 @@ func implicitReasons() []explanation {
 		{Reason: "connector.failed", Text: "a connector gave a negative answer"},
 		{Reason: "connector.unavailable", Text: "a connector did not answer"},
 		minorsPortraitReason(),
+		irregularMRZReason(),
 		{Reason: unprovenReason, Text: "a proof that the settings enable for this document is incomplete"},
 	}
 }

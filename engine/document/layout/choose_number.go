@@ -78,7 +78,8 @@ func (p *page) isNearMark(s *segment) bool {
 // isInCorner reports whether a text is in the upper right corner of the print, where Doc 9303 and the EU's residence permit put the
 // document's number, often without a caption.
 func (p *page) isInCorner(s *segment) bool {
-	top, bottom, left, right := math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)
+	top, bottom := s.middle(), s.middle()
+	left, right := s.left(), s.right()
 	for _, o := range p.segments {
 		top = min(top, o.middle())
 		bottom = max(bottom, o.middle())

@@ -277,8 +277,16 @@ func TestTransliterate(t *testing.T) {
 
 func TestComposeRefuses(t *testing.T) {
 	for name, f := range map[string]mrz.Fields{
-		"number too long": {DocumentCode: "P", Issuer: "UTO", Surname: "A", Number: "12345678901234567890123", Nationality: "UTO",
-			Birth: mrz.Date{Raw: "740812"}, Expiry: mrz.Date{Raw: "300101"}, Sex: "F"},
+		"number too long": {
+			DocumentCode: "P",
+			Issuer:       "UTO",
+			Surname:      "A",
+			Number:       "12345678901234567890123",
+			Nationality:  "UTO",
+			Birth:        mrz.Date{Raw: "740812"},
+			Expiry:       mrz.Date{Raw: "300101"},
+			Sex:          "F",
+		},
 		"letter in date": {DocumentCode: "P", Issuer: "UTO", Surname: "A", Number: "1", Nationality: "UTO",
 			Birth: mrz.Date{Raw: "74O812"}, Expiry: mrz.Date{Raw: "300101"}, Sex: "F"},
 		"wrong code": {DocumentCode: "X", Issuer: "UTO", Surname: "A", Number: "1", Nationality: "UTO",

@@ -45,6 +45,7 @@ func checkOf(signal string) check {
 		ruleset.Visible:            {"Document view", "unobstructed", "partly hidden"},
 		ruleset.Unreflected:        {"Reflection on the MRZ", "none", "found"},
 		ruleset.MRZValid:           {"Check digits", "right", "wrong"},
+		ruleset.MRZStandard:        {"Form of the MRZ", "standard", "not standard"},
 		ruleset.MRZTrusted:         {"MRZ reading", "certain", "uncertain"},
 		ruleset.Dates:              {"Dates", "plausible", "impossible"},
 		ruleset.Century:            {"Century of birth", "certain", "uncertain"},
