@@ -2,7 +2,6 @@ package measurement
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -43,11 +42,7 @@ func (v *Verifier) readsAs(of Repetition) bool {
 // again if both packs read with the same models. It takes no slot from real verifications, so the caller must limit
 // its concurrency. A panic is returned as an error, because a pack on trial must not stop the node.
 func (v *Verifier) Repeat(ctx context.Context, in Evidence, of Repetition) (_ *Measurements, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic of type %T while measuring", p)
-		}
-	}()
+	defer recoverInto(&err)
 	w := &verification{v: v.WithTrust(of.trust).WithLayouts(of.layouts), clock: newStopwatch(), expected: in.Expected, screened: of.screened}
 	if v.readsAs(of) {
 		w.reading = of.reading

@@ -2,6 +2,8 @@ package measurement
 
 import (
 	"context"
+	"fmt"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -47,7 +49,8 @@ func (v *Verifier) Start(ctx context.Context, in Evidence) (*Run, error) {
 }
 
 // measure processes the document and the selfie concurrently, and then compares their faces.
-func (v *verification) measure(ctx context.Context, in Evidence) error {
+func (v *verification) measure(ctx context.Context, in Evidence) (err error) {
+	defer recoverInto(&err)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	v.prepareSecond(ctx)
@@ -58,7 +61,7 @@ func (v *verification) measure(ctx context.Context, in Evidence) error {
 		sides.Go(func() {
 			ctx, end := v.v.engine.Begin(ctx)
 			defer end()
-			if errs[i] = side(ctx, in); errs[i] != nil {
+			if errs[i] = runPart(ctx, side, in); errs[i] != nil {
 				cancel()
 			}
 		})
@@ -74,6 +77,19 @@ func (v *verification) measure(ctx context.Context, in Evidence) error {
 		return err
 	}
 	return v.measureReplaced(ctx, in.ReplacedSelfies)
+}
+
+func runPart(ctx context.Context, part func(context.Context, Evidence) error, in Evidence) (err error) {
+	defer recoverInto(&err)
+	return part(ctx, in)
+}
+
+// recoverInto turns a panic into an error. A picture that stopped one node would stop each other node to which its session passes.
+// The error leaves out the panic's value, which may hold personal data.
+func recoverInto(err *error) {
+	if p := recover(); p != nil {
+		*err = fmt.Errorf("panic of type %T while measuring:\n%s", p, debug.Stack())
+	}
 }
 
 func (r *Run) finish(err error) {

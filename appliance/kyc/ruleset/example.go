@@ -82,6 +82,8 @@ func (e *Example) buildSignals(thresholds Thresholds) []engine.Signal {
 			one.Status = engine.Status(says)
 		} else if s.Name == NoHit && e.hasAlert() {
 			one.Status = engine.Failed
+		} else if s.Name == NotScreen {
+			one.Status = engine.Unavailable // It never passes.
 		}
 		all = append(all, one)
 	}

@@ -19,6 +19,7 @@ func (p *page) dropUncertain() {
 			lines = []candidate{c}
 		}
 		mayGoOn := c.isWhole && !p.isLearned && lines[len(lines)-1].in.line.HiddenBelow
+		mayGoOn = mayGoOn || (isName(field) && p.goesOnBeside(lines[len(lines)-1].in))
 		if mayGoOn || (field != Sex && slices.ContainsFunc(lines, func(line candidate) bool { return p.isUncertain(field, line) })) {
 			p.withdraw(field)
 			p.withheld = true
@@ -29,6 +30,20 @@ func (p *page) dropUncertain() {
 	if c, ok := p.found[Number]; ok && p.mayHaveLookAlike(c) && !p.isRepeatedClearly(c) {
 		p.withdraw(Number)
 	}
+}
+
+// goesOnBeside reports whether a word that no field has taken follows a name, as closely as a part of it would.
+func (p *page) goesOnBeside(s *segment) bool {
+	next := p.neighbour(s, 1)
+	if next == nil || next.line == s.line || next.left()-s.right() > s.height()*3/4 {
+		return false
+	}
+	for _, c := range p.found {
+		if c.in == next {
+			return false
+		}
+	}
+	return p.mayBeName(next) && isLikeSize(s, next) && !next.line.isUnread()
 }
 
 // mayHaveLookAlike reports whether a rival reading has a look-alike in a number, and the number's pattern allows both.

@@ -435,3 +435,14 @@ func TestLifelongNamesItsText(t *testing.T) {
 	r := newCatalogue(t).Read(linesOf("Surname\nSPECIMEN\nDate of birth\n09.09.1971\nDate of expiry\nPERMANENT"), nil, today)
 	assert.Equal(t, "PERMANENT", r.LifelongText, "the text that must be read with care")
 }
+
+func TestHalfOfANameIsUncertain(t *testing.T) {
+	for gap, want := range map[float64]string{6: "", 120: "ANNA"} {
+		lines := linesOf("IDENTITY CARD\n\nSurname\nERIKSSON\nGiven names\nANNA\nDate of birth\n12.08.1974")
+		rest := lines[4]
+		rest.Text = "MARIA"
+		rest.X += rest.W + gap
+		r := newCatalogue(t).Read(append(lines, rest), nil, today)
+		assert.Equal(t, want, r.Fields[GivenNames].Value, "the given names, with a word %v pixels behind them", gap)
+	}
+}

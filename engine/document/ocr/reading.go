@@ -55,7 +55,7 @@ func (a *alphabet) decodeFirst(steps []onnx.Step) Reading {
 		steps = slices.Clone(steps)
 		for t, s := range steps {
 			if a.classes[s.Best] == "?" && s.Second != 0 {
-				steps[t] = onnx.Step{Best: s.Second, BestProbability: s.SecondProbability}
+				steps[t] = onnx.Step{Best: s.Second, BestProbability: s.SecondProbability, Kept: s.Kept}
 			}
 		}
 		r = a.decode(steps)
