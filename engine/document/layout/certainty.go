@@ -46,12 +46,16 @@ func (p *page) goesOnBeside(s *segment) bool {
 	return p.mayBeName(next) && isLikeSize(s, next) && !next.line.isUnread()
 }
 
-// mayHaveLookAlike reports whether a rival reading has a look-alike in a number, and the number's pattern allows both.
+// mayHaveLookAlike reports whether a number has an O among its digits, or a rival reading has a look-alike in it, and the number's
+// pattern allows both.
 func (p *page) mayHaveLookAlike(c candidate) bool {
-	own := p.storedNumber(c)
+	own := c.Value.Value
+	if p.storedNumber(c) != own {
+		return true
+	}
 	return slices.ContainsFunc(c.in.line.Rivals, func(rival string) bool {
 		return slices.ContainsFunc(p.valuesIn(rival, Number), func(o candidate) bool {
-			other := p.storedNumber(o)
+			other := o.Value.Value
 			return (o.hasForm || !c.hasForm) && other != own && mrz.FoldLookAlikes(other) == mrz.FoldLookAlikes(own)
 		})
 	})
@@ -65,7 +69,7 @@ func (p *page) isRepeatedClearly(c candidate) bool {
 	})
 }
 
-// storedNumber returns a number with its zeros repaired, unless it has a pattern. Licences do use the letter O.
+// storedNumber returns the likeliest form of a number. Without a pattern, an O among digits is usually a zero, except on a licence.
 func (p *page) storedNumber(c candidate) string {
 	if c.hasForm || len(p.labels) > 0 {
 		return c.Value.Value

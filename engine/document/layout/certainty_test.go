@@ -77,6 +77,8 @@ func TestANumberIsCertainOnlyIfSomethingConfirmsIt(t *testing.T) {
 		{"a look-alike", holder + "Card No\n17305186~I7305186", "", "17305186"},
 		{"a look-alike that the issuer's form excludes", "SLOVAK REPUBLIC\n" + holder + "Card No\nRT023430~RTO23430", "RT023430", ""},
 		{"a look-alike that its form allows", "NEDERLANDEN\n" + holder + "Card No\nSPEC12014~SPECI2014", "", "SPEC12014"},
+		{"an O among digits", holder + "Card No\nIE12O4567", "", "IE1204567"},
+		{"a zero among digits that may be an O", holder + "Card No\nIE1204567~IE12O4567", "", "IE1204567"},
 		{"a second place", holder + "Card No\n17305186~I7305186\n\n17305186", "17305186", ""},
 		{"no caption", holder + "\n7408121234567", "", "7408121234567"},
 		{"a postcode", holder + "\nAMAUROT\n2345678", "", "2345678"},

@@ -228,7 +228,7 @@ var cards = []struct{ name, card, want string }{
 		Datum rojstva/Date of blrth  Velja do/Date of explry
 		28.O6.1985                   1. 3. 2032
 		Št. dokumenta/Document No.
-		IE12O4567`, "captions||KOS|EVA|1985-06-28|IE1204567|2032-03-01"},
+		IE1204567`, "captions||KOS|EVA|1985-06-28|IE1204567|2032-03-01"},
 	{"one caption for two lines of names", `
 		RESIDENCE PERMIT
 		SURNAMES Forenames
