@@ -117,7 +117,7 @@ type customerReader struct {
 	now     time.Time
 	likely  []string // the row of a workbook that looks most like a header
 
-	padded        map[string]int // with Unique, the index in all of a reference that begins with 0, by what follows the zeros
+	padded        map[string]int // the index in all of the first row with each number, without its leading zeros
 	numbers       numberSigns
 	checkRowCount func() error
 
@@ -326,6 +326,7 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	}
 	r.inspect(&c)
 	r.checkUnique(&c)
+	r.checkPadding(&c)
 	r.all = append(r.all, c)
 	return nil
 }
@@ -358,7 +359,6 @@ func (r *customerReader) checkUnique(c *Customer) {
 	if !r.Unique || r.History || c.Reference == "" {
 		return
 	}
-	r.checkPadding(c)
 	reference := norm.NFC.String(c.Reference)
 	i, taken := r.first[reference]
 	if !taken {

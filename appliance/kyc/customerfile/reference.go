@@ -66,16 +66,21 @@ func (r *customerReader) checkReference(c *Customer) {
 	}
 }
 
-// checkPadding reports a customer whom an earlier row has under the same reference with other leading zeros.
+// checkPadding reports a person whom an earlier row has under the same number with other leading zeros. A node may take both rows at
+// once, and would then make two customers.
 func (r *customerReader) checkPadding(c *Customer) {
+	isStored := r.Unique || (r.History && !r.Pilot)
+	if !isStored || c.Reference == "" || strings.Trim(c.Reference, "0123456789") != "" {
+		return
+	}
 	bare := strings.TrimLeft(c.Reference, "0")
 	i, found := r.padded[bare]
-	if bare != c.Reference && !found {
+	if !found {
 		r.padded[bare] = len(r.all)
-		i, found = r.first[bare]
+		return
 	}
-	if found && r.all[i].Reference != c.Reference && slices.Equal(r.all[i].Names, c.Names) {
-		r.own.Report("line %d has this name under the reference %.40q, with other leading zeros: keep one row", r.all[i].Line, r.all[i].Reference)
+	if o := &r.all[i]; o.Reference != c.Reference && slices.Equal(o.Names, c.Names) && slices.Equal(o.Births, c.Births) {
+		r.own.Report("line %d has this person under the reference %.40q, with other leading zeros: give both rows one reference", o.Line, o.Reference)
 	}
 }
 

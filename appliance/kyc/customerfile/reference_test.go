@@ -54,8 +54,10 @@ func TestReferenceWithAnInvisibleMarkIsRefused(t *testing.T) {
 
 func TestOneNameUnderTwoPaddingsIsRefused(t *testing.T) {
 	for rows, want := range map[string]bool{"00603,Ole Rusk\n603,Ole Rusk": true, "603,Ole Rusk\n0603,Ole Rusk": true, "603,Ole Rusk\n0603,Bo Lind": false} {
-		_, err := customerfile.Read(t.Context(), "c.csv", []byte("reference,name\n"+rows+"\n"), customerfile.Options{Unique: true}, midnight(2026, 1, 1))
-		assert.Equal(t, want, strings.Contains(fmt.Sprint(err), "leading zeros"), "the refusal of %q: %v", rows, err)
+		for _, o := range []customerfile.Options{{Unique: true}, {History: true}} {
+			f, err := customerfile.Read(t.Context(), "c.csv", []byte("reference,name\n"+rows+"\n"), o, midnight(2026, 1, 1))
+			assert.Equal(t, want, strings.Contains(fmt.Sprint(err, f), "leading zeros"), "the refusal of %q with %+v: %v", rows, o, err)
+		}
 	}
 }
 

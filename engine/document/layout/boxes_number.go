@@ -105,6 +105,7 @@ func joinRow(lines []*Line) Line {
 	for _, l := range lines {
 		texts = append(texts, l.Text)
 		row.Score, row.Hidden = min(row.Score, l.Score), row.Hidden || l.Hidden
+		row.CutOff = row.CutOff || l.CutOff
 	}
 	row.Text = strings.Join(texts, " ")
 

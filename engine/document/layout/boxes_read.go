@@ -155,6 +155,7 @@ func (p *page) valueIn(inside []*Line, field string, b Box, size float64) candid
 		}
 		joined.Text = strings.TrimSpace(joined.Text + " " + narrow(s.text()))
 		joined.Score, joined.Hidden = min(joined.Score, l.Score), joined.Hidden || l.Hidden
+		joined.CutOff = joined.CutOff || l.CutOff
 		if found := p.candidates(&segment{line: &joined, to: len(joined.Text)}, field); len(found) == 1 {
 			return found[0]
 		}

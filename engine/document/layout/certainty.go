@@ -80,6 +80,8 @@ func (p *page) storedNumber(c candidate) string {
 func (p *page) isUncertain(field string, c candidate) bool {
 	l := c.in.line
 	switch {
+	case l.CutOff && !c.hasForm:
+		return true
 	case isName(field) && (l.Hidden || (l.Foreign && !p.isLearned && mayBeCyrillic(fold(c.Value.Value).key))):
 		return true
 	case isName(field) && p.isLearned: // No caption is split off, and the script may be any.

@@ -65,7 +65,8 @@ func (p *page) isInLicenceColumn(c candidate) bool {
 	if above != nil && countFunc(above.text(), unicode.IsDigit) < fewDigits { // the authority
 		above = p.stacked(above, -1, maxBelow)
 	}
-	return p.labels["5"] == Number && c.Value.Value[0] != '5' && above != nil && isAligned(c.in, above) && len(p.findDates(above.line.Text)) > 0
+	isBelowDate := above != nil && isAligned(c.in, above) && len(p.findDates(above.line.Text)) > 0
+	return isBelowDate && p.labels["5"] == Number && c.Value.Value[0] != '5'
 }
 
 // isNearMark reports whether a text begins at a number's mark, although it is neither in its row nor in its column.
@@ -113,8 +114,9 @@ func (p *page) choosePersonalNumber() {
 	other := p.uncertain[Number]
 	hasOther := other.Value.Value != personal[0].Value.Value && len(other.Value.Value) > fewDigits
 	hasOtherForm := p.form != nil && len(p.findNumbers(personal[0].Printed, p.form)) == 0
-	hasOwn := p.found[Number].in != nil || p.hasMark(Number) || len(p.labels) > 0 || p.kind == residencePermit || hasOther || hasOtherForm
-	if !hasOwn {
+	showsOwn := p.found[Number].in != nil || p.hasMark(Number) || hasOther
+	mustHaveOwn := len(p.labels) > 0 || p.kind == residencePermit || hasOtherForm
+	if !showsOwn && !mustHaveOwn {
 		personal[0].Unsure = true
 		p.found[Number] = personal[0]
 	}

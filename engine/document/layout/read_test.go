@@ -446,3 +446,15 @@ func TestHalfOfANameIsUncertain(t *testing.T) {
 		assert.Equal(t, want, r.Fields[GivenNames].Value, "the given names, with a word %v pixels behind them", gap)
 	}
 }
+
+func TestValuesAtThePicturesEdgeAreUncertain(t *testing.T) {
+	lines := linesOf("IDENTITY CARD\n\nSurname\nERIKSS\nGiven names\nANNA\nDate of birth\n12.08.19\nCard No\nD23458")
+	for i, l := range lines {
+		lines[i].CutOff = l.Text != "ANNA"
+	}
+	r := newCatalogue(t).Read(lines, nil, today)
+	assert.Equal(t, "ANNA", r.Fields[GivenNames].Value, "the name that ends before the edge")
+	for _, field := range []string{Surname, Birth, Number} {
+		assert.Empty(t, r.Fields[field].Value, field)
+	}
+}

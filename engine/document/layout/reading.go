@@ -11,6 +11,7 @@ type Line struct {
 	Rivals      []string  // other readings of the line that may be the right one
 	Foreign     bool      // one recogniser saw letters of another script
 	Hidden      bool      // glare or a finger may hide a character
+	CutOff      bool      // it reaches the picture's edge, beyond which it may go on
 	HiddenBelow bool      // glare may hide the next line
 	isJoined    bool      // it joins other lines, while a layout is learned
 	Small       bool      // its letters are a caption's, however large blur has made its box
@@ -26,7 +27,7 @@ const (
 	Found             Outcome = "found"              // the whole name, and a date of birth or a number
 	UnknownLayout     Outcome = "unknown_layout"     // a legible document whose fields were not found
 	UnsupportedScript Outcome = "unsupported_script" // a document that is not in Latin script
-	Illegible         Outcome = "illegible"          // text that is too blurred or too small
+	Illegible         Outcome = "illegible"          // text that is blurred, too small or cut off
 	NoDocument        Outcome = "no_document"        // hardly any text, or text that no document has
 )
 

@@ -14,6 +14,14 @@ type View struct {
 	Picture *picture.Picture
 	// ToWhole maps its pixels to those of the whole picture.
 	ToWhole picture.Transform
+	// size is that of the whole picture, if a Scene has made the view.
+	size geom.Vec
+}
+
+// LeavesPicture reports whether a part of a quadrilateral in the view is known to lie outside the whole picture.
+func (v View) LeavesPicture(q geom.Quad) bool {
+	whole := q.Through(v.ToWhole)
+	return v.size.X > 0 && slices.ContainsFunc(whole[:], func(c geom.Vec) bool { return min(c.X, c.Y) < 0 || c.X > v.size.X || c.Y > v.size.Y })
 }
 
 // Scene is a whole picture with the outlines in it, which are searched for once.
@@ -27,7 +35,7 @@ type Scene struct {
 
 // NewScene returns the scene of a picture, or of its mirror image.
 func NewScene(p *picture.Picture, mirrored bool) *Scene {
-	s := &Scene{View: View{p, picture.Identity()}, Original: p}
+	s := &Scene{View: View{p, picture.Identity(), geom.XY(float64(p.Width), float64(p.Height))}, Original: p}
 	if mirrored {
 		s.Picture = p.Mirror()
 	}
@@ -63,16 +71,13 @@ func (s *Scene) Rectify(q geom.Quad, width int) View {
 	o := s.OutlineOf(q)
 	page := o.Rectify(s.Original, width)
 	back, _ := s.ToOriginal().Invert()
-	return View{page.Picture, page.ToOriginal.Then(back)}
+	return View{page.Picture, page.ToOriginal.Then(back), s.size}
 }
 
 // CutsOff reports whether an outline leaves the picture by more than the document's unprinted border.
 func (s *Scene) CutsOff(q geom.Quad) bool {
 	const x, y = 0.04, 0.06 // fractions of the width and of the height
-	inner := geom.Quad{geom.XY(x, y), geom.XY(1-x, y), geom.XY(1-x, 1-y), geom.XY(x, 1-y)}.Through(q.Transform())
-	return slices.ContainsFunc(inner[:], func(c geom.Vec) bool {
-		return min(c.X, c.Y) < 0 || c.X > float64(s.Picture.Width) || c.Y > float64(s.Picture.Height)
-	})
+	return s.LeavesPicture(geom.Quad{geom.XY(x, y), geom.XY(1-x, y), geom.XY(1-x, 1-y), geom.XY(x, 1-y)}.Through(q.Transform()))
 }
 
 // PageWidth returns the width at which a page keeps its detail when it is rectified. More than 35 pixels for each character of an

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/document/ocr"
@@ -108,6 +109,7 @@ func (s *Sheet) uprightLines() []layout.Line {
 	for _, l := range s.levelLines() {
 		line := s.upright(l)
 		line.Rivals, line.Foreign = l.rivals(), l.first.Unknown >= foreignShare
+		line.CutOff = s.reachesEdge(l)
 		if !l.rough && !l.isProse() {
 			line.Hidden, line.HiddenBelow = s.isBesideCover(l)
 			line.Hidden = line.Hidden || s.fadesIntoGlare(l)
@@ -116,6 +118,14 @@ func (s *Sheet) uprightLines() []layout.Line {
 		out = append(out, line)
 	}
 	return out
+}
+
+// reachesEdge reports whether less than a letter's gap lies between an end of a line and the edge of the picture.
+func (s *Sheet) reachesEdge(l *Line) bool {
+	const gap = 0.1 // of the height of its box, which includes a margin
+	half := l.Along.Times(l.Long/2 + gap*l.Short)
+	left, right := l.Centre.Sub(half), l.Centre.Add(half)
+	return s.LeavesPicture(geom.Quad{left, right, right, left})
 }
 
 // levelLines returns the lines that may be a card's captions and values.

@@ -283,6 +283,6 @@ func describeWithoutMRZ(w *cli.Text, d *document.Document) {
 	case d.Outcome == layout.UnknownLayout:
 		w.WriteString("  unknown layout: the holder's data was not found\n")
 	case d.Outcome == layout.Illegible:
-		w.WriteString("  the text is too blurred or too small to read\n")
+		w.WriteString("  the text is blurred, too small or cut off\n")
 	}
 }
