@@ -238,10 +238,12 @@ func (r *simulation) apply(s Specimen) error {
 		r.document.Type, r.document.Outcome = document.Unknown, layout.Outcome(strings.TrimPrefix(s.Name, "document."))
 	case "document.hidden":
 		reading.Hidden, reading.Valid, reading.Trusted, r.document.Trusted = []mrz.HiddenChar{{Line: 1, Pos: 4, By: mrz.Reflection}}, false, false, false
+		reading.Clear = false
 	case "document.several":
 		r.several = "two machine-readable zones"
 	case "document.check_digits":
 		reading.Valid, reading.Trusted, r.document.Trusted = false, false, false
+		reading.Clear = false // a misreading, and no misprint
 	case "document.unsure":
 		reading.Trusted, r.document.Trusted = false, false
 	case "document.expiry_unread":
