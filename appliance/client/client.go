@@ -65,6 +65,7 @@ type Client struct {
 	noRetry bool // sends each request once
 	version api.ApiVersion
 	http    *http.Client
+	http1   *http.Client // for upgrades, which HTTP/2 does not have
 }
 
 // IsTrial reports whether an answer so far came from a trial, which never serves real people.
@@ -109,6 +110,7 @@ func New(c Config) (*Client, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: connect}).DialContext
 	}
+	keepResponse := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	var protocols http.Protocols
 	protocols.SetHTTP2(true)
 	caller := &http.Client{
@@ -121,7 +123,17 @@ func New(c Config) (*Client, error) {
 			TLSHandshakeTimeout: connect,
 			MaxIdleConnsPerHost: 1,
 		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		CheckRedirect: keepResponse,
+	}
+	upgrader := &http.Client{
+		Transport: &http.Transport{
+			TLSClientConfig:       t.Clone(),
+			DialContext:           dial,
+			TLSHandshakeTimeout:   connect,
+			ResponseHeaderTimeout: silence + pong,
+			IdleConnTimeout:       time.Second, // only a refusal leaves its connection idle
+		},
+		CheckRedirect: keepResponse,
 	}
 	return &Client{
 		servers: servers,
@@ -130,6 +142,7 @@ func New(c Config) (*Client, error) {
 		noRetry: c.Once,
 		version: c.apiVersion(),
 		http:    caller,
+		http1:   upgrader,
 	}, nil
 }
 

@@ -135,7 +135,11 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		req.Header.Set("Content-Type", r.body.contentType)
 		req.Body, req.ContentLength = io.NopCloser(chunkedReader{r.body.open()}), r.body.size
 	}
-	resp, err := c.http.Do(req)
+	caller := c.http
+	if req.Header.Get("Upgrade") != "" {
+		caller = c.http1
+	}
+	resp, err := caller.Do(req)
 	if err != nil {
 		if err = c.explainTransportError(ctx, err); !sent.Load() {
 			err = notSentError{err}
@@ -151,6 +155,13 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		return nil, parseProblem(resp)
 	}
 	return resp, nil
+}
+
+// Upgrade sends the handshake of a WebSocket to a path, and returns the node's response. Package relay calls it.
+func (c *Client) Upgrade(ctx context.Context, handshake http.Header, path ...string) (*http.Response, error) {
+	r := newGet(path...)
+	r.header = handshake
+	return c.send(ctx, r)
 }
 
 // maxFrameData is the size of a TLS record (RFC 8446, 5.1) less an HTTP/2 frame header (RFC 9113, 4.1). One byte

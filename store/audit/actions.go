@@ -202,6 +202,7 @@ const (
 
 	SessionBackSkip      Action = "session.back.skip"
 	SessionCancel        Action = "session.cancel"
+	SessionChipRead      Action = "session.chip.read"
 	SessionCreate        Action = "session.create"
 	SessionEvidenceAdd   Action = "session.evidence.add"
 	SessionExpire        Action = "session.expire"
@@ -457,6 +458,7 @@ var actionDescriptions = []actionDescription{
 	{action: SessionAttach, text: "a file of due diligence was added to a session, or removed", since: 6},
 	{action: SessionBackSkip, text: "a customer said that the document has no back", since: 5},
 	{action: SessionCancel, text: "a verification was cancelled"},
+	{action: SessionChipRead, text: "a node began to read a document's chip through a relay", since: 9},
 	{action: SessionCreate, text: "a verification was started"},
 	{action: SessionDetach, text: "the detachment of a session from a customer was proposed, carried out or withdrawn", since: 6, category: CategoryDeletion},
 	{action: SessionEvidenceAdd, text: "evidence was added to a verification"},

@@ -231,6 +231,7 @@ const (
 	Type_HAND_IN                 Type = 620 // what staff have gathered at the counter, all or nothing
 	Type_DISCARD_LIST            Type = 621 // the version that waits
 	Type_ADD_MEANS               Type = 640 // some stored faces get the mean of selfie and portrait
+	Type_BEGIN_CHIP_READING      Type = 660 // a node starts to read a chip through a relay
 	Type_GO_LIVE                 Type = 540 // a tenant has met the conditions for its first real person
 	Type_SCREEN_ELSEWHERE        Type = 541 // whether the bank screens in another system
 	Type_GRANT_PERMIT            Type = 560 // one person may add a slot, or change a tenant's key
@@ -388,6 +389,7 @@ var (
 		620: "HAND_IN",
 		621: "DISCARD_LIST",
 		640: "ADD_MEANS",
+		660: "BEGIN_CHIP_READING",
 		540: "GO_LIVE",
 		541: "SCREEN_ELSEWHERE",
 		560: "GRANT_PERMIT",
@@ -542,6 +544,7 @@ var (
 		"HAND_IN":                 620,
 		"DISCARD_LIST":            621,
 		"ADD_MEANS":               640,
+		"BEGIN_CHIP_READING":      660,
 		"GO_LIVE":                 540,
 		"SCREEN_ELSEWHERE":        541,
 		"GRANT_PERMIT":            560,
@@ -2311,6 +2314,50 @@ func (x *AddEvidence) GetMaxReauthentications() uint32 {
 	return 0
 }
 
+type BeginChipReading struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginChipReading) Reset() {
+	*x = BeginChipReading{}
+	mi := &file_command_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginChipReading) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginChipReading) ProtoMessage() {}
+
+func (x *BeginChipReading) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginChipReading.ProtoReflect.Descriptor instead.
+func (*BeginChipReading) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *BeginChipReading) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
 type AdvanceChallenge struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -2323,7 +2370,7 @@ type AdvanceChallenge struct {
 
 func (x *AdvanceChallenge) Reset() {
 	*x = AdvanceChallenge{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2382,7 @@ func (x *AdvanceChallenge) String() string {
 func (*AdvanceChallenge) ProtoMessage() {}
 
 func (x *AdvanceChallenge) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2395,7 @@ func (x *AdvanceChallenge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceChallenge.ProtoReflect.Descriptor instead.
 func (*AdvanceChallenge) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AdvanceChallenge) GetSession() string {
@@ -2393,7 +2440,7 @@ type Challenge struct {
 
 func (x *Challenge) Reset() {
 	*x = Challenge{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2452,7 @@ func (x *Challenge) String() string {
 func (*Challenge) ProtoMessage() {}
 
 func (x *Challenge) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2465,7 @@ func (x *Challenge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Challenge.ProtoReflect.Descriptor instead.
 func (*Challenge) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Challenge) GetRevision() uint32 {
@@ -2472,7 +2519,7 @@ type Attend struct {
 
 func (x *Attend) Reset() {
 	*x = Attend{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2484,7 +2531,7 @@ func (x *Attend) String() string {
 func (*Attend) ProtoMessage() {}
 
 func (x *Attend) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2497,7 +2544,7 @@ func (x *Attend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attend.ProtoReflect.Descriptor instead.
 func (*Attend) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Attend) GetSession() string {
@@ -2520,7 +2567,7 @@ type HandIn struct {
 
 func (x *HandIn) Reset() {
 	*x = HandIn{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2532,7 +2579,7 @@ func (x *HandIn) String() string {
 func (*HandIn) ProtoMessage() {}
 
 func (x *HandIn) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2545,7 +2592,7 @@ func (x *HandIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandIn.ProtoReflect.Descriptor instead.
 func (*HandIn) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HandIn) GetSession() string {
@@ -2594,7 +2641,7 @@ type Submit struct {
 
 func (x *Submit) Reset() {
 	*x = Submit{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2653,7 @@ func (x *Submit) String() string {
 func (*Submit) ProtoMessage() {}
 
 func (x *Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2666,7 @@ func (x *Submit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Submit.ProtoReflect.Descriptor instead.
 func (*Submit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Submit) GetSession() string {
@@ -2653,7 +2700,7 @@ type CancelSession struct {
 
 func (x *CancelSession) Reset() {
 	*x = CancelSession{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2712,7 @@ func (x *CancelSession) String() string {
 func (*CancelSession) ProtoMessage() {}
 
 func (x *CancelSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2725,7 @@ func (x *CancelSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSession.ProtoReflect.Descriptor instead.
 func (*CancelSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CancelSession) GetSession() string {
@@ -2705,7 +2752,7 @@ type ExpireSession struct {
 
 func (x *ExpireSession) Reset() {
 	*x = ExpireSession{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2764,7 @@ func (x *ExpireSession) String() string {
 func (*ExpireSession) ProtoMessage() {}
 
 func (x *ExpireSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2777,7 @@ func (x *ExpireSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSession.ProtoReflect.Descriptor instead.
 func (*ExpireSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExpireSession) GetSession() string {
@@ -2758,7 +2805,7 @@ type NoteSubject struct {
 
 func (x *NoteSubject) Reset() {
 	*x = NoteSubject{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2770,7 +2817,7 @@ func (x *NoteSubject) String() string {
 func (*NoteSubject) ProtoMessage() {}
 
 func (x *NoteSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2783,7 +2830,7 @@ func (x *NoteSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteSubject.ProtoReflect.Descriptor instead.
 func (*NoteSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NoteSubject) GetSubject() string {
@@ -2816,7 +2863,7 @@ type UnlinkSubject struct {
 
 func (x *UnlinkSubject) Reset() {
 	*x = UnlinkSubject{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2875,7 @@ func (x *UnlinkSubject) String() string {
 func (*UnlinkSubject) ProtoMessage() {}
 
 func (x *UnlinkSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2888,7 @@ func (x *UnlinkSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkSubject.ProtoReflect.Descriptor instead.
 func (*UnlinkSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UnlinkSubject) GetSubject() string {
@@ -2867,7 +2914,7 @@ type DetachSession struct {
 
 func (x *DetachSession) Reset() {
 	*x = DetachSession{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +2926,7 @@ func (x *DetachSession) String() string {
 func (*DetachSession) ProtoMessage() {}
 
 func (x *DetachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +2939,7 @@ func (x *DetachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachSession.ProtoReflect.Descriptor instead.
 func (*DetachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DetachSession) GetSession() string {
@@ -2956,7 +3003,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3015,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3028,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Attach) GetSession() string {
@@ -3023,7 +3070,7 @@ type DeleteUser struct {
 
 func (x *DeleteUser) Reset() {
 	*x = DeleteUser{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3082,7 @@ func (x *DeleteUser) String() string {
 func (*DeleteUser) ProtoMessage() {}
 
 func (x *DeleteUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3095,7 @@ func (x *DeleteUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUser.ProtoReflect.Descriptor instead.
 func (*DeleteUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteUser) GetUser() string {
@@ -3083,7 +3130,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3142,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3155,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Deletion) GetObject() string {
@@ -3134,7 +3181,7 @@ type AnnounceDue struct {
 
 func (x *AnnounceDue) Reset() {
 	*x = AnnounceDue{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +3193,7 @@ func (x *AnnounceDue) String() string {
 func (*AnnounceDue) ProtoMessage() {}
 
 func (x *AnnounceDue) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +3206,7 @@ func (x *AnnounceDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceDue.ProtoReflect.Descriptor instead.
 func (*AnnounceDue) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AnnounceDue) GetSubjects() []*Subject {
@@ -3178,7 +3225,7 @@ type UnlockSubject struct {
 
 func (x *UnlockSubject) Reset() {
 	*x = UnlockSubject{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3237,7 @@ func (x *UnlockSubject) String() string {
 func (*UnlockSubject) ProtoMessage() {}
 
 func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3250,7 @@ func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockSubject.ProtoReflect.Descriptor instead.
 func (*UnlockSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UnlockSubject) GetSubject() string {
@@ -3225,7 +3272,7 @@ type Retry struct {
 
 func (x *Retry) Reset() {
 	*x = Retry{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3284,7 @@ func (x *Retry) String() string {
 func (*Retry) ProtoMessage() {}
 
 func (x *Retry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3297,7 @@ func (x *Retry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retry.ProtoReflect.Descriptor instead.
 func (*Retry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Retry) GetSession() string {
@@ -3294,7 +3341,7 @@ type Observation struct {
 
 func (x *Observation) Reset() {
 	*x = Observation{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3353,7 @@ func (x *Observation) String() string {
 func (*Observation) ProtoMessage() {}
 
 func (x *Observation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3366,7 @@ func (x *Observation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observation.ProtoReflect.Descriptor instead.
 func (*Observation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Observation) GetComputeMs() uint64 {
@@ -3386,7 +3433,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3445,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3458,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Complete) GetSession() string {
@@ -3620,7 +3667,7 @@ type Screened struct {
 
 func (x *Screened) Reset() {
 	*x = Screened{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3679,7 @@ func (x *Screened) String() string {
 func (*Screened) ProtoMessage() {}
 
 func (x *Screened) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3692,7 @@ func (x *Screened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Screened.ProtoReflect.Descriptor instead.
 func (*Screened) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Screened) GetVersions() []string {
@@ -3671,7 +3718,7 @@ type Return struct {
 
 func (x *Return) Reset() {
 	*x = Return{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3683,7 +3730,7 @@ func (x *Return) String() string {
 func (*Return) ProtoMessage() {}
 
 func (x *Return) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3696,7 +3743,7 @@ func (x *Return) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Return.ProtoReflect.Descriptor instead.
 func (*Return) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Return) GetSession() string {
@@ -3766,7 +3813,7 @@ type Fail struct {
 
 func (x *Fail) Reset() {
 	*x = Fail{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3778,7 +3825,7 @@ func (x *Fail) String() string {
 func (*Fail) ProtoMessage() {}
 
 func (x *Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3791,7 +3838,7 @@ func (x *Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fail.ProtoReflect.Descriptor instead.
 func (*Fail) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Fail) GetSession() string {
@@ -3826,7 +3873,7 @@ type ClaimCase struct {
 
 func (x *ClaimCase) Reset() {
 	*x = ClaimCase{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +3885,7 @@ func (x *ClaimCase) String() string {
 func (*ClaimCase) ProtoMessage() {}
 
 func (x *ClaimCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3898,7 @@ func (x *ClaimCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCase.ProtoReflect.Descriptor instead.
 func (*ClaimCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClaimCase) GetSession() string {
@@ -3877,7 +3924,7 @@ type ReleaseCase struct {
 
 func (x *ReleaseCase) Reset() {
 	*x = ReleaseCase{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3889,7 +3936,7 @@ func (x *ReleaseCase) String() string {
 func (*ReleaseCase) ProtoMessage() {}
 
 func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3902,7 +3949,7 @@ func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCase.ProtoReflect.Descriptor instead.
 func (*ReleaseCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReleaseCase) GetSession() string {
@@ -3940,7 +3987,7 @@ type DecideCase struct {
 
 func (x *DecideCase) Reset() {
 	*x = DecideCase{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +3999,7 @@ func (x *DecideCase) String() string {
 func (*DecideCase) ProtoMessage() {}
 
 func (x *DecideCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4012,7 @@ func (x *DecideCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCase.ProtoReflect.Descriptor instead.
 func (*DecideCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DecideCase) GetSession() string {
@@ -4125,7 +4172,7 @@ type EnterIdentity struct {
 
 func (x *EnterIdentity) Reset() {
 	*x = EnterIdentity{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4184,7 @@ func (x *EnterIdentity) String() string {
 func (*EnterIdentity) ProtoMessage() {}
 
 func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4197,7 @@ func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterIdentity.ProtoReflect.Descriptor instead.
 func (*EnterIdentity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *EnterIdentity) GetSession() string {
@@ -4213,7 +4260,7 @@ type AssignCase struct {
 
 func (x *AssignCase) Reset() {
 	*x = AssignCase{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4225,7 +4272,7 @@ func (x *AssignCase) String() string {
 func (*AssignCase) ProtoMessage() {}
 
 func (x *AssignCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4238,7 +4285,7 @@ func (x *AssignCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCase.ProtoReflect.Descriptor instead.
 func (*AssignCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AssignCase) GetSession() string {
@@ -4272,7 +4319,7 @@ type NoteCase struct {
 
 func (x *NoteCase) Reset() {
 	*x = NoteCase{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4284,7 +4331,7 @@ func (x *NoteCase) String() string {
 func (*NoteCase) ProtoMessage() {}
 
 func (x *NoteCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4297,7 +4344,7 @@ func (x *NoteCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCase.ProtoReflect.Descriptor instead.
 func (*NoteCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *NoteCase) GetSession() string {
@@ -4324,7 +4371,7 @@ type EscalateCase struct {
 
 func (x *EscalateCase) Reset() {
 	*x = EscalateCase{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4383,7 @@ func (x *EscalateCase) String() string {
 func (*EscalateCase) ProtoMessage() {}
 
 func (x *EscalateCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4396,7 @@ func (x *EscalateCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EscalateCase.ProtoReflect.Descriptor instead.
 func (*EscalateCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *EscalateCase) GetSession() string {
@@ -4377,7 +4424,7 @@ type ReopenCase struct {
 
 func (x *ReopenCase) Reset() {
 	*x = ReopenCase{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4389,7 +4436,7 @@ func (x *ReopenCase) String() string {
 func (*ReopenCase) ProtoMessage() {}
 
 func (x *ReopenCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4402,7 +4449,7 @@ func (x *ReopenCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReopenCase.ProtoReflect.Descriptor instead.
 func (*ReopenCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReopenCase) GetSession() string {
@@ -4438,7 +4485,7 @@ type RetakeCase struct {
 
 func (x *RetakeCase) Reset() {
 	*x = RetakeCase{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4450,7 +4497,7 @@ func (x *RetakeCase) String() string {
 func (*RetakeCase) ProtoMessage() {}
 
 func (x *RetakeCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4463,7 +4510,7 @@ func (x *RetakeCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetakeCase.ProtoReflect.Descriptor instead.
 func (*RetakeCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RetakeCase) GetSession() string {
@@ -4504,7 +4551,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4563,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4576,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Tick) GetProbe() *Probe {
@@ -4556,7 +4603,7 @@ type UnconfirmedTime struct {
 
 func (x *UnconfirmedTime) Reset() {
 	*x = UnconfirmedTime{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4568,7 +4615,7 @@ func (x *UnconfirmedTime) String() string {
 func (*UnconfirmedTime) ProtoMessage() {}
 
 func (x *UnconfirmedTime) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4581,7 +4628,7 @@ func (x *UnconfirmedTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnconfirmedTime.ProtoReflect.Descriptor instead.
 func (*UnconfirmedTime) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UnconfirmedTime) GetSkewNs() int64 {
@@ -4602,7 +4649,7 @@ type ResetTime struct {
 
 func (x *ResetTime) Reset() {
 	*x = ResetTime{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4614,7 +4661,7 @@ func (x *ResetTime) String() string {
 func (*ResetTime) ProtoMessage() {}
 
 func (x *ResetTime) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4674,7 @@ func (x *ResetTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetTime.ProtoReflect.Descriptor instead.
 func (*ResetTime) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ResetTime) GetToNs() int64 {
@@ -4659,7 +4706,7 @@ type Clock struct {
 
 func (x *Clock) Reset() {
 	*x = Clock{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4718,7 @@ func (x *Clock) String() string {
 func (*Clock) ProtoMessage() {}
 
 func (x *Clock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4731,7 @@ func (x *Clock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clock.ProtoReflect.Descriptor instead.
 func (*Clock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Clock) GetUnconfirmed() *UnconfirmedTime {
@@ -4740,7 +4787,7 @@ type IDFloor struct {
 
 func (x *IDFloor) Reset() {
 	*x = IDFloor{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4799,7 @@ func (x *IDFloor) String() string {
 func (*IDFloor) ProtoMessage() {}
 
 func (x *IDFloor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4812,7 @@ func (x *IDFloor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDFloor.ProtoReflect.Descriptor instead.
 func (*IDFloor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *IDFloor) GetBeginsNs() int64 {
@@ -4793,7 +4840,7 @@ type ChecksumRows struct {
 
 func (x *ChecksumRows) Reset() {
 	*x = ChecksumRows{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +4852,7 @@ func (x *ChecksumRows) String() string {
 func (*ChecksumRows) ProtoMessage() {}
 
 func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +4865,7 @@ func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumRows.ProtoReflect.Descriptor instead.
 func (*ChecksumRows) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ChecksumRows) GetStep() uint64 {
@@ -4846,7 +4893,7 @@ type ChecksumProgress struct {
 
 func (x *ChecksumProgress) Reset() {
 	*x = ChecksumProgress{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4858,7 +4905,7 @@ func (x *ChecksumProgress) String() string {
 func (*ChecksumProgress) ProtoMessage() {}
 
 func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4871,7 +4918,7 @@ func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumProgress.ProtoReflect.Descriptor instead.
 func (*ChecksumProgress) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ChecksumProgress) GetNext() *ChecksumRows {
@@ -4898,7 +4945,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4910,7 +4957,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4923,7 +4970,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -4945,7 +4992,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5004,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5017,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -5004,7 +5051,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5016,7 +5063,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5029,7 +5076,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -5058,7 +5105,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5070,7 +5117,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5083,7 +5130,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -5119,7 +5166,7 @@ type TenantChoices struct {
 
 func (x *TenantChoices) Reset() {
 	*x = TenantChoices{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5131,7 +5178,7 @@ func (x *TenantChoices) String() string {
 func (*TenantChoices) ProtoMessage() {}
 
 func (x *TenantChoices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5144,7 +5191,7 @@ func (x *TenantChoices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantChoices.ProtoReflect.Descriptor instead.
 func (*TenantChoices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TenantChoices) GetTenant() string {
@@ -5183,7 +5230,7 @@ type GoLive struct {
 
 func (x *GoLive) Reset() {
 	*x = GoLive{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5195,7 +5242,7 @@ func (x *GoLive) String() string {
 func (*GoLive) ProtoMessage() {}
 
 func (x *GoLive) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5208,7 +5255,7 @@ func (x *GoLive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoLive.ProtoReflect.Descriptor instead.
 func (*GoLive) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 type ScreenElsewhere struct {
@@ -5220,7 +5267,7 @@ type ScreenElsewhere struct {
 
 func (x *ScreenElsewhere) Reset() {
 	*x = ScreenElsewhere{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5279,7 @@ func (x *ScreenElsewhere) String() string {
 func (*ScreenElsewhere) ProtoMessage() {}
 
 func (x *ScreenElsewhere) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5292,7 @@ func (x *ScreenElsewhere) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreenElsewhere.ProtoReflect.Descriptor instead.
 func (*ScreenElsewhere) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ScreenElsewhere) GetEnabled() bool {
@@ -5264,7 +5311,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5276,7 +5323,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5289,7 +5336,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -5310,7 +5357,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5369,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5382,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -5368,7 +5415,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5380,7 +5427,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5393,7 +5440,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -5413,7 +5460,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5472,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5485,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -5464,7 +5511,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5476,7 +5523,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5489,7 +5536,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -5508,7 +5555,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5520,7 +5567,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5533,7 +5580,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -5554,7 +5601,7 @@ type SetAPIAuthority struct {
 
 func (x *SetAPIAuthority) Reset() {
 	*x = SetAPIAuthority{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5566,7 +5613,7 @@ func (x *SetAPIAuthority) String() string {
 func (*SetAPIAuthority) ProtoMessage() {}
 
 func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5579,7 +5626,7 @@ func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
 func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetAPIAuthority) GetNext() *Authority {
@@ -5606,7 +5653,7 @@ type SealPolicy struct {
 
 func (x *SealPolicy) Reset() {
 	*x = SealPolicy{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5618,7 +5665,7 @@ func (x *SealPolicy) String() string {
 func (*SealPolicy) ProtoMessage() {}
 
 func (x *SealPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5631,7 +5678,7 @@ func (x *SealPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
 func (*SealPolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SealPolicy) GetRequireHsm() bool {
@@ -5653,7 +5700,7 @@ type Permit struct {
 
 func (x *Permit) Reset() {
 	*x = Permit{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5665,7 +5712,7 @@ func (x *Permit) String() string {
 func (*Permit) ProtoMessage() {}
 
 func (x *Permit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5678,7 +5725,7 @@ func (x *Permit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Permit.ProtoReflect.Descriptor instead.
 func (*Permit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Permit) GetHolder() string {
@@ -5717,7 +5764,7 @@ type SlotPlan struct {
 
 func (x *SlotPlan) Reset() {
 	*x = SlotPlan{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5729,7 +5776,7 @@ func (x *SlotPlan) String() string {
 func (*SlotPlan) ProtoMessage() {}
 
 func (x *SlotPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5742,7 +5789,7 @@ func (x *SlotPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotPlan.ProtoReflect.Descriptor instead.
 func (*SlotPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SlotPlan) GetKind() string {
@@ -5798,7 +5845,7 @@ type TenantKeyPlan struct {
 
 func (x *TenantKeyPlan) Reset() {
 	*x = TenantKeyPlan{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5810,7 +5857,7 @@ func (x *TenantKeyPlan) String() string {
 func (*TenantKeyPlan) ProtoMessage() {}
 
 func (x *TenantKeyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5823,7 +5870,7 @@ func (x *TenantKeyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantKeyPlan.ProtoReflect.Descriptor instead.
 func (*TenantKeyPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TenantKeyPlan) GetTenant() string {
@@ -5851,7 +5898,7 @@ type AcknowledgeAlarm struct {
 
 func (x *AcknowledgeAlarm) Reset() {
 	*x = AcknowledgeAlarm{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5863,7 +5910,7 @@ func (x *AcknowledgeAlarm) String() string {
 func (*AcknowledgeAlarm) ProtoMessage() {}
 
 func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5876,7 +5923,7 @@ func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAlarm.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAlarm) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AcknowledgeAlarm) GetHome() string {
@@ -5903,7 +5950,7 @@ type Acknowledgements struct {
 
 func (x *Acknowledgements) Reset() {
 	*x = Acknowledgements{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5915,7 +5962,7 @@ func (x *Acknowledgements) String() string {
 func (*Acknowledgements) ProtoMessage() {}
 
 func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5928,7 +5975,7 @@ func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledgements.ProtoReflect.Descriptor instead.
 func (*Acknowledgements) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Acknowledgements) GetOccurrences() []string {
@@ -5952,7 +5999,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5964,7 +6011,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5977,7 +6024,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -6014,7 +6061,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6026,7 +6073,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6039,7 +6086,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Signed) GetLog() string {
@@ -6086,7 +6133,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6098,7 +6145,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6111,7 +6158,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -6159,7 +6206,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6171,7 +6218,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6184,7 +6231,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -6210,7 +6257,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6222,7 +6269,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6235,7 +6282,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -6255,7 +6302,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6267,7 +6314,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6280,7 +6327,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Join) GetInvitation() string {
@@ -6315,7 +6362,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6327,7 +6374,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6340,7 +6387,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -6415,7 +6462,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6427,7 +6474,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6440,7 +6487,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -6461,7 +6508,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6473,7 +6520,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6486,7 +6533,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Reassign) GetSession() string {
@@ -6519,7 +6566,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6531,7 +6578,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6544,7 +6591,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -6571,7 +6618,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6583,7 +6630,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6596,7 +6643,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -6657,7 +6704,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6669,7 +6716,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6682,7 +6729,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -6701,7 +6748,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6713,7 +6760,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6726,7 +6773,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -6750,7 +6797,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6762,7 +6809,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6775,7 +6822,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Settled) GetTenant() string {
@@ -6823,7 +6870,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +6882,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +6895,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -6881,7 +6928,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6893,7 +6940,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6906,7 +6953,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -6968,7 +7015,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6980,7 +7027,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6993,7 +7040,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -7019,7 +7066,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7031,7 +7078,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7044,7 +7091,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -7067,7 +7114,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7079,7 +7126,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7092,7 +7139,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Seen) GetTenant() string {
@@ -7133,7 +7180,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7145,7 +7192,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7158,7 +7205,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -7184,7 +7231,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7196,7 +7243,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7209,7 +7256,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -7235,7 +7282,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7247,7 +7294,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7260,7 +7307,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -7316,7 +7363,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7328,7 +7375,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7341,7 +7388,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -7374,7 +7421,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7386,7 +7433,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7399,7 +7446,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -7422,7 +7469,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7434,7 +7481,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7447,7 +7494,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -7496,7 +7543,7 @@ type StatusFile struct {
 
 func (x *StatusFile) Reset() {
 	*x = StatusFile{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7508,7 +7555,7 @@ func (x *StatusFile) String() string {
 func (*StatusFile) ProtoMessage() {}
 
 func (x *StatusFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7521,7 +7568,7 @@ func (x *StatusFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusFile.ProtoReflect.Descriptor instead.
 func (*StatusFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *StatusFile) GetVersion() *TrustVersion {
@@ -7548,7 +7595,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7560,7 +7607,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7573,7 +7620,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -7608,7 +7655,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7620,7 +7667,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7633,7 +7680,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -7712,7 +7759,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7724,7 +7771,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7737,7 +7784,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -7780,7 +7827,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7792,7 +7839,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7805,7 +7852,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -7845,7 +7892,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7857,7 +7904,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7870,7 +7917,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -7889,7 +7936,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7901,7 +7948,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7914,7 +7961,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -7933,7 +7980,7 @@ type SetFaceIndex struct {
 
 func (x *SetFaceIndex) Reset() {
 	*x = SetFaceIndex{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +7992,7 @@ func (x *SetFaceIndex) String() string {
 func (*SetFaceIndex) ProtoMessage() {}
 
 func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8005,7 @@ func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaceIndex.ProtoReflect.Descriptor instead.
 func (*SetFaceIndex) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *SetFaceIndex) GetEnabled() bool {
@@ -7978,7 +8025,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7990,7 +8037,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8003,7 +8050,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -8030,7 +8077,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8042,7 +8089,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8055,7 +8102,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -8083,7 +8130,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8095,7 +8142,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8108,7 +8155,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -8151,7 +8198,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8163,7 +8210,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8176,7 +8223,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -8263,7 +8310,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8275,7 +8322,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8288,7 +8335,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -8339,7 +8386,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8351,7 +8398,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8364,7 +8411,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -8410,7 +8457,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8422,7 +8469,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8435,7 +8482,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *TenantExport) GetId() string {
@@ -8497,7 +8544,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8509,7 +8556,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8522,7 +8569,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -8596,7 +8643,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8608,7 +8655,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8621,7 +8668,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -8678,7 +8725,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8690,7 +8737,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8703,7 +8750,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ImportList) GetList() string {
@@ -8744,7 +8791,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8756,7 +8803,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8769,7 +8816,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ActivateList) GetList() string {
@@ -8798,7 +8845,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8810,7 +8857,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8823,7 +8870,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *UndoList) GetList() string {
@@ -8863,7 +8910,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8875,7 +8922,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8888,7 +8935,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RemoveList) GetList() string {
@@ -8922,7 +8969,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8934,7 +8981,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8947,7 +8994,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -9068,7 +9115,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9080,7 +9127,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9093,7 +9140,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -9142,7 +9189,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9154,7 +9201,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9167,7 +9214,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *EntryRef) GetList() string {
@@ -9196,7 +9243,7 @@ type EntryAlias struct {
 
 func (x *EntryAlias) Reset() {
 	*x = EntryAlias{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9208,7 +9255,7 @@ func (x *EntryAlias) String() string {
 func (*EntryAlias) ProtoMessage() {}
 
 func (x *EntryAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9221,7 +9268,7 @@ func (x *EntryAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryAlias.ProtoReflect.Descriptor instead.
 func (*EntryAlias) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *EntryAlias) GetList() string {
@@ -9254,7 +9301,7 @@ type WaiveLists struct {
 
 func (x *WaiveLists) Reset() {
 	*x = WaiveLists{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9266,7 +9313,7 @@ func (x *WaiveLists) String() string {
 func (*WaiveLists) ProtoMessage() {}
 
 func (x *WaiveLists) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9279,7 +9326,7 @@ func (x *WaiveLists) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaiveLists.ProtoReflect.Descriptor instead.
 func (*WaiveLists) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *WaiveLists) GetEnd() bool {
@@ -9299,7 +9346,7 @@ type ResumeSessions struct {
 
 func (x *ResumeSessions) Reset() {
 	*x = ResumeSessions{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9311,7 +9358,7 @@ func (x *ResumeSessions) String() string {
 func (*ResumeSessions) ProtoMessage() {}
 
 func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9324,7 +9371,7 @@ func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSessions.ProtoReflect.Descriptor instead.
 func (*ResumeSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ResumeSessions) GetSessions() []string {
@@ -9353,7 +9400,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9365,7 +9412,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9378,7 +9425,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -9434,7 +9481,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9446,7 +9493,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9459,7 +9506,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -9595,7 +9642,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9607,7 +9654,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9620,7 +9667,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -9721,7 +9768,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9733,7 +9780,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9746,7 +9793,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -9796,7 +9843,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9808,7 +9855,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9821,7 +9868,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *AlertCount) GetList() string {
@@ -9864,7 +9911,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9876,7 +9923,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9889,7 +9936,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -9939,7 +9986,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9951,7 +9998,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9964,7 +10011,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -10050,7 +10097,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10062,7 +10109,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10075,7 +10122,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -10121,7 +10168,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10133,7 +10180,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10146,7 +10193,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -10215,7 +10262,7 @@ type CustomerImport struct {
 
 func (x *CustomerImport) Reset() {
 	*x = CustomerImport{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10227,7 +10274,7 @@ func (x *CustomerImport) String() string {
 func (*CustomerImport) ProtoMessage() {}
 
 func (x *CustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10240,7 +10287,7 @@ func (x *CustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
 func (*CustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *CustomerImport) GetId() string {
@@ -10358,7 +10405,7 @@ type ChangeCustomerImport struct {
 
 func (x *ChangeCustomerImport) Reset() {
 	*x = ChangeCustomerImport{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10370,7 +10417,7 @@ func (x *ChangeCustomerImport) String() string {
 func (*ChangeCustomerImport) ProtoMessage() {}
 
 func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10383,7 +10430,7 @@ func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
 func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ChangeCustomerImport) GetStep() string {
@@ -10419,7 +10466,7 @@ type ImportCustomer struct {
 
 func (x *ImportCustomer) Reset() {
 	*x = ImportCustomer{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10431,7 +10478,7 @@ func (x *ImportCustomer) String() string {
 func (*ImportCustomer) ProtoMessage() {}
 
 func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10444,7 +10491,7 @@ func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
 func (*ImportCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
@@ -10541,7 +10588,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10553,7 +10600,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10566,7 +10613,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Imported) GetEntries() []*ImportEntry {
@@ -10641,7 +10688,7 @@ type ImportEntry struct {
 
 func (x *ImportEntry) Reset() {
 	*x = ImportEntry{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10653,7 +10700,7 @@ func (x *ImportEntry) String() string {
 func (*ImportEntry) ProtoMessage() {}
 
 func (x *ImportEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10666,7 +10713,7 @@ func (x *ImportEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
 func (*ImportEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ImportEntry) GetImport() string {
@@ -10734,7 +10781,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10746,7 +10793,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10759,7 +10806,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -10778,7 +10825,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10790,7 +10837,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10803,7 +10850,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -10824,7 +10871,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10836,7 +10883,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10849,7 +10896,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -10883,7 +10930,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10895,7 +10942,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10908,7 +10955,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -10934,7 +10981,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10946,7 +10993,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10959,7 +11006,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -10981,7 +11028,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10993,7 +11040,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11006,7 +11053,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -11050,7 +11097,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11062,7 +11109,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11075,7 +11122,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -11114,7 +11161,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11126,7 +11173,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11139,7 +11186,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -11152,7 +11199,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11164,7 +11211,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11177,7 +11224,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -11200,7 +11247,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11212,7 +11259,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11225,7 +11272,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -11273,7 +11320,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11285,7 +11332,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11298,7 +11345,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -11323,7 +11370,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11335,7 +11382,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11348,7 +11395,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 type Reseal struct {
@@ -11360,7 +11407,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11372,7 +11419,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11385,7 +11432,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -11408,7 +11455,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11420,7 +11467,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11433,7 +11480,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Resealed) GetTable() string {
@@ -11484,7 +11531,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11496,7 +11543,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11509,7 +11556,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -11629,7 +11676,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11641,7 +11688,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11654,7 +11701,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Tenant) GetId() string {
@@ -11908,7 +11955,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11920,7 +11967,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11933,7 +11980,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Client) GetId() string {
@@ -12073,7 +12120,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12085,7 +12132,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12098,7 +12145,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Issuer) GetId() string {
@@ -12146,7 +12193,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12158,7 +12205,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12171,7 +12218,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Subject) GetId() string {
@@ -12343,7 +12390,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12355,7 +12402,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12368,7 +12415,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -12425,7 +12472,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12437,7 +12484,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12450,7 +12497,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -12521,7 +12568,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12533,7 +12580,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12546,7 +12593,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Shards) GetTenant() string {
@@ -12581,7 +12628,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12593,7 +12640,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12606,7 +12653,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Wiped) GetNode() string {
@@ -12634,7 +12681,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12646,7 +12693,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12659,7 +12706,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -12706,7 +12753,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12718,7 +12765,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12731,7 +12778,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Ticket) GetLink() string {
@@ -12837,7 +12884,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12849,7 +12896,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12862,7 +12909,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -12904,7 +12951,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12916,7 +12963,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12929,7 +12976,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -12967,7 +13014,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12979,7 +13026,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12992,7 +13039,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -13052,7 +13099,7 @@ type ChangeWallet struct {
 
 func (x *ChangeWallet) Reset() {
 	*x = ChangeWallet{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13064,7 +13111,7 @@ func (x *ChangeWallet) String() string {
 func (*ChangeWallet) ProtoMessage() {}
 
 func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13077,7 +13124,7 @@ func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
 func (*ChangeWallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ChangeWallet) GetSession() string {
@@ -13134,7 +13181,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13146,7 +13193,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13159,7 +13206,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Wallet) GetRequests() uint32 {
@@ -13199,7 +13246,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13211,7 +13258,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13224,7 +13271,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -13271,10 +13318,11 @@ type Session struct {
 	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	DiscardFrames     bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"` // as in its last Complete
 	DiscardSelfie     bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`
-	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                           // it has been counted as retaken
-	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"` // since when it has waited for its first decision by people; 0: it does not
-	Ticket            *Ticket                `protobuf:"bytes,125,opt,name=ticket,proto3" json:"ticket,omitempty"`                             // set for good once a capture link was issued
-	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`      // the challenge for active authentication
+	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                                // it has been counted as retaken
+	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`      // since when it has waited for its first decision by people; 0: it does not
+	Ticket            *Ticket                `protobuf:"bytes,125,opt,name=ticket,proto3" json:"ticket,omitempty"`                                  // set for good once a capture link was issued
+	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`           // the challenge for active authentication
+	ChipReadings      uint32                 `protobuf:"varint,660,opt,name=chip_readings,json=chipReadings,proto3" json:"chip_readings,omitempty"` // started since its creation, or a reviewer's request for a retake; set by the state
 	Challenge         *Challenge             `protobuf:"bytes,130,opt,name=challenge,proto3" json:"challenge,omitempty"`
 	Attended          bool                   `protobuf:"varint,131,opt,name=attended,proto3" json:"attended,omitempty"`                                             // somebody has claimed that the customer was with staff
 	AttendedBy        []string               `protobuf:"bytes,510,rep,name=attended_by,json=attendedBy,proto3" json:"attended_by,omitempty"`                        // the clients and users who have claimed that, or stated the channel branch; set by the state
@@ -13295,7 +13343,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13307,7 +13355,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13320,7 +13368,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Session) GetId() string {
@@ -13596,6 +13644,13 @@ func (x *Session) GetChipNonce() []byte {
 	return nil
 }
 
+func (x *Session) GetChipReadings() uint32 {
+	if x != nil {
+		return x.ChipReadings
+	}
+	return 0
+}
+
 func (x *Session) GetChallenge() *Challenge {
 	if x != nil {
 		return x.Challenge
@@ -13721,7 +13776,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13733,7 +13788,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13746,7 +13801,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Evidence) GetId() string {
@@ -13894,7 +13949,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13906,7 +13961,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13919,7 +13974,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Result) GetSession() string {
@@ -13968,7 +14023,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13980,7 +14035,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13993,7 +14048,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Template) GetSession() string {
@@ -14077,7 +14132,7 @@ type Mean struct {
 
 func (x *Mean) Reset() {
 	*x = Mean{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14089,7 +14144,7 @@ func (x *Mean) String() string {
 func (*Mean) ProtoMessage() {}
 
 func (x *Mean) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14102,7 +14157,7 @@ func (x *Mean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mean.ProtoReflect.Descriptor instead.
 func (*Mean) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Mean) GetModel() string {
@@ -14128,7 +14183,7 @@ type AddMeans struct {
 
 func (x *AddMeans) Reset() {
 	*x = AddMeans{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14140,7 +14195,7 @@ func (x *AddMeans) String() string {
 func (*AddMeans) ProtoMessage() {}
 
 func (x *AddMeans) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14153,7 +14208,7 @@ func (x *AddMeans) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMeans.ProtoReflect.Descriptor instead.
 func (*AddMeans) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *AddMeans) GetFaces() []*FaceMeans {
@@ -14173,7 +14228,7 @@ type FaceMeans struct {
 
 func (x *FaceMeans) Reset() {
 	*x = FaceMeans{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14185,7 +14240,7 @@ func (x *FaceMeans) String() string {
 func (*FaceMeans) ProtoMessage() {}
 
 func (x *FaceMeans) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14198,7 +14253,7 @@ func (x *FaceMeans) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceMeans.ProtoReflect.Descriptor instead.
 func (*FaceMeans) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *FaceMeans) GetEnrolled() uint64 {
@@ -14228,7 +14283,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14240,7 +14295,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14253,7 +14308,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -14294,7 +14349,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14306,7 +14361,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14319,7 +14374,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -14357,7 +14412,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14369,7 +14424,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14382,7 +14437,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -14461,7 +14516,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14473,7 +14528,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14486,7 +14541,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -14530,7 +14585,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14542,7 +14597,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14555,7 +14610,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -14604,7 +14659,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14616,7 +14671,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14629,7 +14684,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Embedding) GetModel() string {
@@ -14662,7 +14717,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14674,7 +14729,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14687,7 +14742,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ModelPack) GetName() string {
@@ -14750,7 +14805,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14762,7 +14817,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14775,7 +14830,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -14811,7 +14866,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14823,7 +14878,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14836,7 +14891,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -14917,7 +14972,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14929,7 +14984,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14942,7 +14997,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -15000,7 +15055,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15012,7 +15067,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15025,7 +15080,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -15076,7 +15131,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15088,7 +15143,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15101,7 +15156,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -15195,7 +15250,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15207,7 +15262,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15220,7 +15275,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -15268,7 +15323,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15280,7 +15335,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15293,7 +15348,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *TrialCount) GetName() string {
@@ -15325,7 +15380,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15337,7 +15392,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15350,7 +15405,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Trial) GetPair() string {
@@ -15411,7 +15466,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15423,7 +15478,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15436,7 +15491,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Enrolment) GetList() string {
@@ -15506,7 +15561,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15518,7 +15573,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15531,7 +15586,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Blocked) GetId() string {
@@ -15611,7 +15666,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15623,7 +15678,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15636,7 +15691,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -15699,7 +15754,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15711,7 +15766,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15724,7 +15779,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -15788,7 +15843,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15800,7 +15855,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15813,7 +15868,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -15852,7 +15907,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15864,7 +15919,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15877,7 +15932,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -15927,7 +15982,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15939,7 +15994,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15952,7 +16007,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -15983,7 +16038,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15995,7 +16050,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16008,7 +16063,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Invitation) GetId() string {
@@ -16068,7 +16123,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16080,7 +16135,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16093,7 +16148,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Member) GetId() string {
@@ -16200,7 +16255,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16212,7 +16267,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16225,7 +16280,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Location) GetNode() string {
@@ -16280,7 +16335,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16292,7 +16347,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16305,7 +16360,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Webhook) GetId() string {
@@ -16415,7 +16470,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16427,7 +16482,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16440,7 +16495,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -16460,7 +16515,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16472,7 +16527,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16485,7 +16540,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -16531,7 +16586,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16543,7 +16598,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16556,7 +16611,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Notice) GetId() string {
@@ -16707,7 +16762,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16719,7 +16774,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16732,7 +16787,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -16791,7 +16846,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16803,7 +16858,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16816,7 +16871,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -16877,7 +16932,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16889,7 +16944,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16902,7 +16957,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Case) GetTenant() string {
@@ -17073,7 +17128,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17085,7 +17140,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17098,7 +17153,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Step) GetAction() string {
@@ -17238,7 +17293,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17250,7 +17305,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17263,7 +17318,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -17308,7 +17363,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17320,7 +17375,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17333,7 +17388,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *User) GetId() string {
@@ -17484,7 +17539,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17496,7 +17551,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17509,7 +17564,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Login) GetAuthn() string {
@@ -17575,7 +17630,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17587,7 +17642,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17600,7 +17655,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Provider) GetTenant() string {
@@ -17696,7 +17751,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17708,7 +17763,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17721,7 +17776,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -17740,7 +17795,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17752,7 +17807,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17765,7 +17820,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -17794,7 +17849,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17806,7 +17861,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17819,7 +17874,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -17903,7 +17958,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17915,7 +17970,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17928,7 +17983,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Group) GetName() string {
@@ -17958,7 +18013,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17970,7 +18025,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17983,7 +18038,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -18029,7 +18084,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18041,7 +18096,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18054,7 +18109,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -18110,7 +18165,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18122,7 +18177,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18135,7 +18190,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -18166,7 +18221,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18178,7 +18233,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18191,7 +18246,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -18240,7 +18295,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18252,7 +18307,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18265,7 +18320,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -18293,7 +18348,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18305,7 +18360,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18318,7 +18373,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -18348,7 +18403,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18360,7 +18415,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18373,7 +18428,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -18418,7 +18473,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18430,7 +18485,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18443,7 +18498,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -18497,7 +18552,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18509,7 +18564,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18522,7 +18577,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Standby) GetId() string {
@@ -18583,7 +18638,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18595,7 +18650,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18608,7 +18663,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -18629,7 +18684,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18641,7 +18696,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18654,7 +18709,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -18689,7 +18744,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18701,7 +18756,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18714,7 +18769,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -18748,7 +18803,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18760,7 +18815,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18773,7 +18828,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -18803,7 +18858,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18815,7 +18870,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18828,7 +18883,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -18885,7 +18940,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18897,7 +18952,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18910,7 +18965,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -19045,7 +19100,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19057,7 +19112,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19070,7 +19125,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -19113,7 +19168,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19125,7 +19180,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19138,7 +19193,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -19179,7 +19234,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19191,7 +19246,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19204,7 +19259,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -19280,7 +19335,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19292,7 +19347,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19305,7 +19360,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Backup) GetTarget() string {
@@ -19376,7 +19431,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19388,7 +19443,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19401,7 +19456,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -19427,7 +19482,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19439,7 +19494,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19452,7 +19507,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -19475,7 +19530,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19487,7 +19542,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19500,7 +19555,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -19544,7 +19599,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19556,7 +19611,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19569,7 +19624,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -19603,7 +19658,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19615,7 +19670,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19628,7 +19683,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -19656,7 +19711,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19668,7 +19723,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19681,7 +19736,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -19763,7 +19818,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19775,7 +19830,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19788,7 +19843,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -19849,7 +19904,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19861,7 +19916,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19874,7 +19929,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -19893,7 +19948,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19905,7 +19960,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19918,7 +19973,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -19944,7 +19999,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19956,7 +20011,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19969,7 +20024,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Hold) GetTenant() string {
@@ -20033,7 +20088,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20045,7 +20100,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20058,7 +20113,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -20117,7 +20172,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20129,7 +20184,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20142,7 +20197,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Policy) GetTenant() string {
@@ -20284,7 +20339,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20296,7 +20351,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20309,7 +20364,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Connector) GetName() string {
@@ -20351,7 +20406,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20363,7 +20418,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20376,7 +20431,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -20405,7 +20460,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20417,7 +20472,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20430,7 +20485,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -20473,7 +20528,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20485,7 +20540,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20498,7 +20553,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -20583,7 +20638,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20595,7 +20650,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20608,7 +20663,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -20648,7 +20703,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20660,7 +20715,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20673,7 +20728,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -20751,7 +20806,7 @@ type OpenProposal struct {
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20763,7 +20818,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20776,7 +20831,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -20893,7 +20948,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20905,7 +20960,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20918,7 +20973,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -20941,7 +20996,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20953,7 +21008,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20966,7 +21021,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -21018,7 +21073,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21030,7 +21085,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21043,7 +21098,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Quota) GetTenant() string {
@@ -21094,7 +21149,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21106,7 +21161,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21119,7 +21174,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -21170,7 +21225,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21182,7 +21237,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21195,7 +21250,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *List) GetTenant() string {
@@ -21286,7 +21341,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21298,7 +21353,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21311,7 +21366,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -21339,7 +21394,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21351,7 +21406,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21364,7 +21419,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -21405,7 +21460,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21417,7 +21472,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21430,7 +21485,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -21557,7 +21612,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21569,7 +21624,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21582,7 +21637,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *Raised) GetSession() string {
@@ -21665,7 +21720,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21677,7 +21732,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21690,7 +21745,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -21733,7 +21788,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21745,7 +21800,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21758,7 +21813,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *ListVersion) GetId() string {
@@ -21941,7 +21996,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21953,7 +22008,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21966,7 +22021,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *ListFile) GetName() string {
@@ -22017,7 +22072,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22029,7 +22084,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22042,7 +22097,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -22135,7 +22190,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22147,7 +22202,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22160,7 +22215,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{276}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -22254,7 +22309,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22266,7 +22321,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22279,7 +22334,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{277}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *Past) GetApproved() bool {
@@ -22338,7 +22393,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22350,7 +22405,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22363,7 +22418,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{278}
+	return file_command_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *Finding) GetSession() string {
@@ -22462,7 +22517,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22474,7 +22529,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[279]
+	mi := &file_command_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22487,7 +22542,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{279}
+	return file_command_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -22527,7 +22582,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22539,7 +22594,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[280]
+	mi := &file_command_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22552,7 +22607,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{280}
+	return file_command_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *Filing) GetSession() string {
@@ -22615,7 +22670,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22627,7 +22682,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[281]
+	mi := &file_command_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22640,7 +22695,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{281}
+	return file_command_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -22684,7 +22739,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22696,7 +22751,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[282]
+	mi := &file_command_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22709,7 +22764,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{282}
+	return file_command_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -22845,7 +22900,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22857,7 +22912,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[283]
+	mi := &file_command_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22870,7 +22925,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{283}
+	return file_command_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -22919,7 +22974,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[285]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22931,7 +22986,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[284]
+	mi := &file_command_proto_msgTypes[285]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22944,7 +22999,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{284}
+	return file_command_proto_rawDescGZIP(), []int{285}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -22982,7 +23037,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[286]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22994,7 +23049,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[285]
+	mi := &file_command_proto_msgTypes[286]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23007,7 +23062,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{285}
+	return file_command_proto_rawDescGZIP(), []int{286}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -23061,7 +23116,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[287]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23073,7 +23128,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[286]
+	mi := &file_command_proto_msgTypes[287]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23086,7 +23141,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{286}
+	return file_command_proto_rawDescGZIP(), []int{287}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -23108,7 +23163,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[287]
+	mi := &file_command_proto_msgTypes[288]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23120,7 +23175,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[287]
+	mi := &file_command_proto_msgTypes[288]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23133,7 +23188,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{287}
+	return file_command_proto_rawDescGZIP(), []int{288}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -23176,7 +23231,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[288]
+	mi := &file_command_proto_msgTypes[289]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23188,7 +23243,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[288]
+	mi := &file_command_proto_msgTypes[289]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23201,7 +23256,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{288}
+	return file_command_proto_rawDescGZIP(), []int{289}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -23247,7 +23302,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[289]
+	mi := &file_command_proto_msgTypes[290]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23259,7 +23314,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[289]
+	mi := &file_command_proto_msgTypes[290]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23272,7 +23327,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{289}
+	return file_command_proto_rawDescGZIP(), []int{290}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -23380,7 +23435,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[290]
+	mi := &file_command_proto_msgTypes[291]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23392,7 +23447,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[290]
+	mi := &file_command_proto_msgTypes[291]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23405,7 +23460,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{290}
+	return file_command_proto_rawDescGZIP(), []int{291}
 }
 
 func (x *Impostor) GetSession() string {
@@ -23667,7 +23722,9 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
 	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x1a\n" +
 	"\brepeated\x18\x03 \x01(\bR\brepeated\x124\n" +
-	"\x15max_reauthentications\x18\xae\x03 \x01(\rR\x14maxReauthentications\"\xbb\x01\n" +
+	"\x15max_reauthentications\x18\xae\x03 \x01(\rR\x14maxReauthentications\",\n" +
+	"\x10BeginChipReading\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xbb\x01\n" +
 	"\x10AdvanceChallenge\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12:\n" +
 	"\tchallenge\x18\x02 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x123\n" +
@@ -24587,7 +24644,7 @@ const file_command_proto_rawDesc = "" +
 	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1b\n" +
 	"\tno_selfie\x18\x04 \x01(\bR\bnoSelfie\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xfb\r\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xa1\x0e\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -24634,7 +24691,8 @@ const file_command_proto_rawDesc = "" +
 	"inReviewNs\x121\n" +
 	"\x06ticket\x18} \x01(\v2\x19.gatehouse.command.TicketR\x06ticket\x12\x1d\n" +
 	"\n" +
-	"chip_nonce\x18n \x01(\fR\tchipNonce\x12;\n" +
+	"chip_nonce\x18n \x01(\fR\tchipNonce\x12$\n" +
+	"\rchip_readings\x18\x94\x05 \x01(\rR\fchipReadings\x12;\n" +
 	"\tchallenge\x18\x82\x01 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x12\x1b\n" +
 	"\battended\x18\x83\x01 \x01(\bR\battended\x12 \n" +
 	"\vattended_by\x18\xfe\x03 \x03(\tR\n" +
@@ -25570,7 +25628,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xdbB\n" +
+	"\bREPEATED\x10\x03*\xa2C\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -25771,7 +25829,8 @@ const file_command_proto_rawDesc = "" +
 	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal\x12&\n" +
 	"\aHAND_IN\x10\xec\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06HandIn\xa2\xb5\x18\x06handIn\x126\n" +
 	"\fDISCARD_LIST\x10\xed\x04\x1a#\x88\xb5\x18\t\x92\xb5\x18\fActivateList\xa2\xb5\x18\vdiscardList\x12,\n" +
-	"\tADD_MEANS\x10\x80\x05\x1a\x1c\x88\xb5\x18\t\x92\xb5\x18\bAddMeans\xa2\xb5\x18\baddMeans\x12&\n" +
+	"\tADD_MEANS\x10\x80\x05\x1a\x1c\x88\xb5\x18\t\x92\xb5\x18\bAddMeans\xa2\xb5\x18\baddMeans\x12E\n" +
+	"\x12BEGIN_CHIP_READING\x10\x94\x05\x1a,\x88\xb5\x18\t\x92\xb5\x18\x10BeginChipReading\xa2\xb5\x18\x10beginChipReading\x12&\n" +
 	"\aGO_LIVE\x10\x9c\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06GoLive\xa2\xb5\x18\x06goLive\x12A\n" +
 	"\x10SCREEN_ELSEWHERE\x10\x9d\x04\x1a*\x88\xb5\x18\t\x92\xb5\x18\x0fScreenElsewhere\xa2\xb5\x18\x0fscreenElsewhere\x124\n" +
 	"\fGRANT_PERMIT\x10\xb0\x04\x1a!\x88\xb5\x18\t\x92\xb5\x18\x06Permit\x98\xb5\x18\x01\xa2\xb5\x18\vgrantPermit\x120\n" +
@@ -25797,7 +25856,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 296)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 297)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -25824,281 +25883,282 @@ var file_command_proto_goTypes = []any{
 	(*OldKey)(nil),                        // 22: gatehouse.command.OldKey
 	(*CreateSession)(nil),                 // 23: gatehouse.command.CreateSession
 	(*AddEvidence)(nil),                   // 24: gatehouse.command.AddEvidence
-	(*AdvanceChallenge)(nil),              // 25: gatehouse.command.AdvanceChallenge
-	(*Challenge)(nil),                     // 26: gatehouse.command.Challenge
-	(*Attend)(nil),                        // 27: gatehouse.command.Attend
-	(*HandIn)(nil),                        // 28: gatehouse.command.HandIn
-	(*Submit)(nil),                        // 29: gatehouse.command.Submit
-	(*CancelSession)(nil),                 // 30: gatehouse.command.CancelSession
-	(*ExpireSession)(nil),                 // 31: gatehouse.command.ExpireSession
-	(*NoteSubject)(nil),                   // 32: gatehouse.command.NoteSubject
-	(*UnlinkSubject)(nil),                 // 33: gatehouse.command.UnlinkSubject
-	(*DetachSession)(nil),                 // 34: gatehouse.command.DetachSession
-	(*Attach)(nil),                        // 35: gatehouse.command.Attach
-	(*DeleteUser)(nil),                    // 36: gatehouse.command.DeleteUser
-	(*Deletion)(nil),                      // 37: gatehouse.command.Deletion
-	(*AnnounceDue)(nil),                   // 38: gatehouse.command.AnnounceDue
-	(*UnlockSubject)(nil),                 // 39: gatehouse.command.UnlockSubject
-	(*Retry)(nil),                         // 40: gatehouse.command.Retry
-	(*Observation)(nil),                   // 41: gatehouse.command.Observation
-	(*Complete)(nil),                      // 42: gatehouse.command.Complete
-	(*Screened)(nil),                      // 43: gatehouse.command.Screened
-	(*Return)(nil),                        // 44: gatehouse.command.Return
-	(*Fail)(nil),                          // 45: gatehouse.command.Fail
-	(*ClaimCase)(nil),                     // 46: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),                   // 47: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),                    // 48: gatehouse.command.DecideCase
-	(*EnterIdentity)(nil),                 // 49: gatehouse.command.EnterIdentity
-	(*AssignCase)(nil),                    // 50: gatehouse.command.AssignCase
-	(*NoteCase)(nil),                      // 51: gatehouse.command.NoteCase
-	(*EscalateCase)(nil),                  // 52: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),                    // 53: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),                    // 54: gatehouse.command.RetakeCase
-	(*Tick)(nil),                          // 55: gatehouse.command.Tick
-	(*UnconfirmedTime)(nil),               // 56: gatehouse.command.UnconfirmedTime
-	(*ResetTime)(nil),                     // 57: gatehouse.command.ResetTime
-	(*Clock)(nil),                         // 58: gatehouse.command.Clock
-	(*IDFloor)(nil),                       // 59: gatehouse.command.IDFloor
-	(*ChecksumRows)(nil),                  // 60: gatehouse.command.ChecksumRows
-	(*ChecksumProgress)(nil),              // 61: gatehouse.command.ChecksumProgress
-	(*Probe)(nil),                         // 62: gatehouse.command.Probe
-	(*Probed)(nil),                        // 63: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 64: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 65: gatehouse.command.Finalise
-	(*TenantChoices)(nil),                 // 66: gatehouse.command.TenantChoices
-	(*GoLive)(nil),                        // 67: gatehouse.command.GoLive
-	(*ScreenElsewhere)(nil),               // 68: gatehouse.command.ScreenElsewhere
-	(*RenewCode)(nil),                     // 69: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 70: gatehouse.command.Block
-	(*Unblock)(nil),                       // 71: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 72: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 73: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 74: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 75: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 76: gatehouse.command.SealPolicy
-	(*Permit)(nil),                        // 77: gatehouse.command.Permit
-	(*SlotPlan)(nil),                      // 78: gatehouse.command.SlotPlan
-	(*TenantKeyPlan)(nil),                 // 79: gatehouse.command.TenantKeyPlan
-	(*AcknowledgeAlarm)(nil),              // 80: gatehouse.command.AcknowledgeAlarm
-	(*Acknowledgements)(nil),              // 81: gatehouse.command.Acknowledgements
-	(*StartEpoch)(nil),                    // 82: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 83: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 84: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 85: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 86: gatehouse.command.Invite
-	(*Join)(nil),                          // 87: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 88: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 89: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 90: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 91: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 92: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 93: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 94: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 95: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 96: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 97: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 98: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 99: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 100: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 101: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 102: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 103: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 104: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 105: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 106: gatehouse.command.ProposeTrust
-	(*StatusFile)(nil),                    // 107: gatehouse.command.StatusFile
-	(*SettleTrust)(nil),                   // 108: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 109: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 110: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 111: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 112: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 113: gatehouse.command.SetTariff
-	(*SetFaceIndex)(nil),                  // 114: gatehouse.command.SetFaceIndex
-	(*SuspendTenant)(nil),                 // 115: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 116: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 117: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 118: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 119: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 120: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 121: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 122: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 123: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 124: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 125: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 126: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 127: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 128: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 129: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 130: gatehouse.command.EntryRef
-	(*EntryAlias)(nil),                    // 131: gatehouse.command.EntryAlias
-	(*WaiveLists)(nil),                    // 132: gatehouse.command.WaiveLists
-	(*ResumeSessions)(nil),                // 133: gatehouse.command.ResumeSessions
-	(*JudgeHit)(nil),                      // 134: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 135: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 136: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 137: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 138: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 139: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 140: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 141: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 142: gatehouse.command.MonitoredCustomer
-	(*CustomerImport)(nil),                // 143: gatehouse.command.CustomerImport
-	(*ChangeCustomerImport)(nil),          // 144: gatehouse.command.ChangeCustomerImport
-	(*ImportCustomer)(nil),                // 145: gatehouse.command.ImportCustomer
-	(*Imported)(nil),                      // 146: gatehouse.command.Imported
-	(*ImportEntry)(nil),                   // 147: gatehouse.command.ImportEntry
-	(*EndMonitoring)(nil),                 // 148: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 149: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 150: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 151: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 152: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 153: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 154: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 155: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 156: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 157: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 158: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 159: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 160: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 161: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 162: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 163: gatehouse.command.Tenant
-	(*Client)(nil),                        // 164: gatehouse.command.Client
-	(*Issuer)(nil),                        // 165: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 166: gatehouse.command.Subject
-	(*Note)(nil),                          // 167: gatehouse.command.Note
-	(*Renewal)(nil),                       // 168: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 169: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 170: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 171: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 172: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 173: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 174: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 175: gatehouse.command.ChangeTicket
-	(*ChangeWallet)(nil),                  // 176: gatehouse.command.ChangeWallet
-	(*Wallet)(nil),                        // 177: gatehouse.command.Wallet
-	(*ExtendTicket)(nil),                  // 178: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 179: gatehouse.command.Session
-	(*Evidence)(nil),                      // 180: gatehouse.command.Evidence
-	(*Result)(nil),                        // 181: gatehouse.command.Result
-	(*Template)(nil),                      // 182: gatehouse.command.Template
-	(*Mean)(nil),                          // 183: gatehouse.command.Mean
-	(*AddMeans)(nil),                      // 184: gatehouse.command.AddMeans
-	(*FaceMeans)(nil),                     // 185: gatehouse.command.FaceMeans
-	(*RecomputeTemplates)(nil),            // 186: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 187: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 188: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 189: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 190: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 191: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 192: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 193: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 194: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 195: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 196: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 197: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 198: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 199: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 200: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 201: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 202: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 203: gatehouse.command.Replay
-	(*Head)(nil),                          // 204: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 205: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 206: gatehouse.command.Authority
-	(*Ring)(nil),                          // 207: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 208: gatehouse.command.Invitation
-	(*Member)(nil),                        // 209: gatehouse.command.Member
-	(*Location)(nil),                      // 210: gatehouse.command.Location
-	(*Webhook)(nil),                       // 211: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 212: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 213: gatehouse.command.Secret
-	(*Notice)(nil),                        // 214: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 215: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 216: gatehouse.command.Triage
-	(*Case)(nil),                          // 217: gatehouse.command.Case
-	(*Step)(nil),                          // 218: gatehouse.command.Step
-	(*Desk)(nil),                          // 219: gatehouse.command.Desk
-	(*User)(nil),                          // 220: gatehouse.command.User
-	(*Login)(nil),                         // 221: gatehouse.command.Login
-	(*Provider)(nil),                      // 222: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 223: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 224: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 225: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 226: gatehouse.command.Group
-	(*SetTier)(nil),                       // 227: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 228: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 229: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 230: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 231: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 232: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 233: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 234: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 235: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 236: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 237: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 238: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 239: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 240: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 241: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 242: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 243: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 244: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 245: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 246: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 247: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 248: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 249: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 250: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 251: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 252: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 253: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 254: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 255: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 256: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 257: gatehouse.command.Policy
-	(*Connector)(nil),                     // 258: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 259: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 260: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 261: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 262: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 263: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 264: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 265: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 266: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 267: gatehouse.command.Quota
-	(*Usage)(nil),                         // 268: gatehouse.command.Usage
-	(*List)(nil),                          // 269: gatehouse.command.List
-	(*ListContent)(nil),                   // 270: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 271: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 272: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 273: gatehouse.command.Raised
-	(*Identity)(nil),                      // 274: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 275: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 276: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 277: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 278: gatehouse.command.Marks
-	(*Past)(nil),                          // 279: gatehouse.command.Past
-	(*Finding)(nil),                       // 280: gatehouse.command.Finding
-	(*Basis)(nil),                         // 281: gatehouse.command.Basis
-	(*Filing)(nil),                        // 282: gatehouse.command.Filing
-	(*Person)(nil),                        // 283: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 284: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 285: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 286: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 287: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 288: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 289: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 290: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 291: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 292: gatehouse.command.Impostor
-	nil,                                   // 293: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 294: gatehouse.command.Event.FactsEntry
-	nil,                                   // 295: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 296: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 297: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 298: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 299: google.protobuf.FieldOptions
+	(*BeginChipReading)(nil),              // 25: gatehouse.command.BeginChipReading
+	(*AdvanceChallenge)(nil),              // 26: gatehouse.command.AdvanceChallenge
+	(*Challenge)(nil),                     // 27: gatehouse.command.Challenge
+	(*Attend)(nil),                        // 28: gatehouse.command.Attend
+	(*HandIn)(nil),                        // 29: gatehouse.command.HandIn
+	(*Submit)(nil),                        // 30: gatehouse.command.Submit
+	(*CancelSession)(nil),                 // 31: gatehouse.command.CancelSession
+	(*ExpireSession)(nil),                 // 32: gatehouse.command.ExpireSession
+	(*NoteSubject)(nil),                   // 33: gatehouse.command.NoteSubject
+	(*UnlinkSubject)(nil),                 // 34: gatehouse.command.UnlinkSubject
+	(*DetachSession)(nil),                 // 35: gatehouse.command.DetachSession
+	(*Attach)(nil),                        // 36: gatehouse.command.Attach
+	(*DeleteUser)(nil),                    // 37: gatehouse.command.DeleteUser
+	(*Deletion)(nil),                      // 38: gatehouse.command.Deletion
+	(*AnnounceDue)(nil),                   // 39: gatehouse.command.AnnounceDue
+	(*UnlockSubject)(nil),                 // 40: gatehouse.command.UnlockSubject
+	(*Retry)(nil),                         // 41: gatehouse.command.Retry
+	(*Observation)(nil),                   // 42: gatehouse.command.Observation
+	(*Complete)(nil),                      // 43: gatehouse.command.Complete
+	(*Screened)(nil),                      // 44: gatehouse.command.Screened
+	(*Return)(nil),                        // 45: gatehouse.command.Return
+	(*Fail)(nil),                          // 46: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 47: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 48: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 49: gatehouse.command.DecideCase
+	(*EnterIdentity)(nil),                 // 50: gatehouse.command.EnterIdentity
+	(*AssignCase)(nil),                    // 51: gatehouse.command.AssignCase
+	(*NoteCase)(nil),                      // 52: gatehouse.command.NoteCase
+	(*EscalateCase)(nil),                  // 53: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 54: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 55: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 56: gatehouse.command.Tick
+	(*UnconfirmedTime)(nil),               // 57: gatehouse.command.UnconfirmedTime
+	(*ResetTime)(nil),                     // 58: gatehouse.command.ResetTime
+	(*Clock)(nil),                         // 59: gatehouse.command.Clock
+	(*IDFloor)(nil),                       // 60: gatehouse.command.IDFloor
+	(*ChecksumRows)(nil),                  // 61: gatehouse.command.ChecksumRows
+	(*ChecksumProgress)(nil),              // 62: gatehouse.command.ChecksumProgress
+	(*Probe)(nil),                         // 63: gatehouse.command.Probe
+	(*Probed)(nil),                        // 64: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 65: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 66: gatehouse.command.Finalise
+	(*TenantChoices)(nil),                 // 67: gatehouse.command.TenantChoices
+	(*GoLive)(nil),                        // 68: gatehouse.command.GoLive
+	(*ScreenElsewhere)(nil),               // 69: gatehouse.command.ScreenElsewhere
+	(*RenewCode)(nil),                     // 70: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 71: gatehouse.command.Block
+	(*Unblock)(nil),                       // 72: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 73: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 74: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 75: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 76: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 77: gatehouse.command.SealPolicy
+	(*Permit)(nil),                        // 78: gatehouse.command.Permit
+	(*SlotPlan)(nil),                      // 79: gatehouse.command.SlotPlan
+	(*TenantKeyPlan)(nil),                 // 80: gatehouse.command.TenantKeyPlan
+	(*AcknowledgeAlarm)(nil),              // 81: gatehouse.command.AcknowledgeAlarm
+	(*Acknowledgements)(nil),              // 82: gatehouse.command.Acknowledgements
+	(*StartEpoch)(nil),                    // 83: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 84: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 85: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 86: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 87: gatehouse.command.Invite
+	(*Join)(nil),                          // 88: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 89: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 90: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 91: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 92: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 93: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 94: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 95: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 96: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 97: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 98: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 99: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 100: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 101: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 102: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 103: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 104: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 105: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 106: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 107: gatehouse.command.ProposeTrust
+	(*StatusFile)(nil),                    // 108: gatehouse.command.StatusFile
+	(*SettleTrust)(nil),                   // 109: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 110: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 111: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 112: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 113: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 114: gatehouse.command.SetTariff
+	(*SetFaceIndex)(nil),                  // 115: gatehouse.command.SetFaceIndex
+	(*SuspendTenant)(nil),                 // 116: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 117: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 118: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 119: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 120: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 121: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 122: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 123: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 124: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 125: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 126: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 127: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 128: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 129: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 130: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 131: gatehouse.command.EntryRef
+	(*EntryAlias)(nil),                    // 132: gatehouse.command.EntryAlias
+	(*WaiveLists)(nil),                    // 133: gatehouse.command.WaiveLists
+	(*ResumeSessions)(nil),                // 134: gatehouse.command.ResumeSessions
+	(*JudgeHit)(nil),                      // 135: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 136: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 137: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 138: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 139: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 140: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 141: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 142: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 143: gatehouse.command.MonitoredCustomer
+	(*CustomerImport)(nil),                // 144: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 145: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 146: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 147: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 148: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 149: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 150: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 151: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 152: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 153: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 154: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 155: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 156: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 157: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 158: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 159: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 160: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 161: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 162: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 163: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 164: gatehouse.command.Tenant
+	(*Client)(nil),                        // 165: gatehouse.command.Client
+	(*Issuer)(nil),                        // 166: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 167: gatehouse.command.Subject
+	(*Note)(nil),                          // 168: gatehouse.command.Note
+	(*Renewal)(nil),                       // 169: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 170: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 171: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 172: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 173: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 174: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 175: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 176: gatehouse.command.ChangeTicket
+	(*ChangeWallet)(nil),                  // 177: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 178: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 179: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 180: gatehouse.command.Session
+	(*Evidence)(nil),                      // 181: gatehouse.command.Evidence
+	(*Result)(nil),                        // 182: gatehouse.command.Result
+	(*Template)(nil),                      // 183: gatehouse.command.Template
+	(*Mean)(nil),                          // 184: gatehouse.command.Mean
+	(*AddMeans)(nil),                      // 185: gatehouse.command.AddMeans
+	(*FaceMeans)(nil),                     // 186: gatehouse.command.FaceMeans
+	(*RecomputeTemplates)(nil),            // 187: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 188: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 189: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 190: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 191: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 192: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 193: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 194: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 195: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 196: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 197: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 198: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 199: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 200: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 201: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 202: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 203: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 204: gatehouse.command.Replay
+	(*Head)(nil),                          // 205: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 206: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 207: gatehouse.command.Authority
+	(*Ring)(nil),                          // 208: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 209: gatehouse.command.Invitation
+	(*Member)(nil),                        // 210: gatehouse.command.Member
+	(*Location)(nil),                      // 211: gatehouse.command.Location
+	(*Webhook)(nil),                       // 212: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 213: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 214: gatehouse.command.Secret
+	(*Notice)(nil),                        // 215: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 216: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 217: gatehouse.command.Triage
+	(*Case)(nil),                          // 218: gatehouse.command.Case
+	(*Step)(nil),                          // 219: gatehouse.command.Step
+	(*Desk)(nil),                          // 220: gatehouse.command.Desk
+	(*User)(nil),                          // 221: gatehouse.command.User
+	(*Login)(nil),                         // 222: gatehouse.command.Login
+	(*Provider)(nil),                      // 223: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 224: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 225: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 226: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 227: gatehouse.command.Group
+	(*SetTier)(nil),                       // 228: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 229: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 230: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 231: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 232: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 233: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 234: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 235: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 236: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 237: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 238: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 239: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 240: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 241: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 242: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 243: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 244: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 245: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 246: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 247: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 248: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 249: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 250: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 251: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 252: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 253: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 254: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 255: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 256: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 257: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 258: gatehouse.command.Policy
+	(*Connector)(nil),                     // 259: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 260: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 261: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 262: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 263: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 264: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 265: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 266: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 267: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 268: gatehouse.command.Quota
+	(*Usage)(nil),                         // 269: gatehouse.command.Usage
+	(*List)(nil),                          // 270: gatehouse.command.List
+	(*ListContent)(nil),                   // 271: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 272: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 273: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 274: gatehouse.command.Raised
+	(*Identity)(nil),                      // 275: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 276: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 277: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 278: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 279: gatehouse.command.Marks
+	(*Past)(nil),                          // 280: gatehouse.command.Past
+	(*Finding)(nil),                       // 281: gatehouse.command.Finding
+	(*Basis)(nil),                         // 282: gatehouse.command.Basis
+	(*Filing)(nil),                        // 283: gatehouse.command.Filing
+	(*Person)(nil),                        // 284: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 285: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 286: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 287: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 288: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 289: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 290: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 291: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 292: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 293: gatehouse.command.Impostor
+	nil,                                   // 294: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 295: gatehouse.command.Event.FactsEntry
+	nil,                                   // 296: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 297: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 298: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 299: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 300: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
@@ -26106,299 +26166,299 @@ var file_command_proto_depIdxs = []int32{
 	5,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	6,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
 	3,   // 4: gatehouse.command.Command.precondition:type_name -> gatehouse.command.Precondition
-	293, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	294, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	192, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	206, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	163, // 9: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	164, // 10: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	163, // 11: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	164, // 12: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	192, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	294, // 5: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	295, // 6: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	193, // 7: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	207, // 8: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	164, // 9: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	165, // 10: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	164, // 11: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	165, // 12: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	193, // 13: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	12,  // 14: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	163, // 15: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	164, // 15: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	4,   // 16: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	192, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	193, // 17: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	17,  // 18: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	164, // 19: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	179, // 20: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	166, // 21: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	180, // 22: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	26,  // 23: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	180, // 24: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	171, // 25: gatehouse.command.HandIn.consent:type_name -> gatehouse.command.Consent
+	165, // 19: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	180, // 20: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	167, // 21: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	181, // 22: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	27,  // 23: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
+	181, // 24: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	172, // 25: gatehouse.command.HandIn.consent:type_name -> gatehouse.command.Consent
 	24,  // 26: gatehouse.command.HandIn.evidence:type_name -> gatehouse.command.AddEvidence
-	142, // 27: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	128, // 28: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	281, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	182, // 30: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	180, // 31: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	180, // 32: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	266, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	166, // 34: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	295, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	181, // 36: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	182, // 37: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	216, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	43,  // 39: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	41,  // 40: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	128, // 41: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	130, // 42: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	281, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	278, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	280, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	285, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	296, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	182, // 48: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
-	43,  // 49: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	210, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	130, // 51: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	281, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	285, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	131, // 54: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
-	43,  // 55: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	216, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	128, // 57: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	297, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	62,  // 59: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	56,  // 60: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	56,  // 61: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	266, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
-	57,  // 63: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	60,  // 64: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	66,  // 65: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	202, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	166, // 67: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	182, // 68: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	205, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	206, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	206, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	78,  // 72: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
-	79,  // 73: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
-	83,  // 74: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	207, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	208, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	209, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	210, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	211, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	95,  // 80: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	220, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	221, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	100, // 83: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	222, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	257, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	267, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	109, // 87: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	166, // 88: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	107, // 89: gatehouse.command.ProposeTrust.files:type_name -> gatehouse.command.StatusFile
-	109, // 90: gatehouse.command.StatusFile.version:type_name -> gatehouse.command.TrustVersion
-	166, // 91: gatehouse.command.StatusFile.subject:type_name -> gatehouse.command.Subject
+	143, // 27: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	129, // 28: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	282, // 29: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	183, // 30: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	181, // 31: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	181, // 32: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	267, // 33: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	167, // 34: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	296, // 35: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	182, // 36: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	183, // 37: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	217, // 38: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	44,  // 39: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	42,  // 40: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	129, // 41: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	131, // 42: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	282, // 43: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	279, // 44: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	281, // 45: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	286, // 46: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	297, // 47: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	183, // 48: gatehouse.command.Return.template:type_name -> gatehouse.command.Template
+	44,  // 49: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	211, // 50: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	131, // 51: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	282, // 52: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	286, // 53: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	132, // 54: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
+	44,  // 55: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	217, // 56: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	129, // 57: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	298, // 58: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	63,  // 59: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	57,  // 60: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	57,  // 61: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	267, // 62: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	58,  // 63: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	61,  // 64: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	67,  // 65: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
+	203, // 66: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	167, // 67: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	183, // 68: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	206, // 69: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	207, // 70: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	207, // 71: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	79,  // 72: gatehouse.command.Permit.slot:type_name -> gatehouse.command.SlotPlan
+	80,  // 73: gatehouse.command.Permit.tenant_key:type_name -> gatehouse.command.TenantKeyPlan
+	84,  // 74: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	208, // 75: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	209, // 76: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	210, // 77: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	211, // 78: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	212, // 79: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	96,  // 80: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	221, // 81: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	222, // 82: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	101, // 83: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	223, // 84: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	258, // 85: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	268, // 86: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	110, // 87: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	167, // 88: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	108, // 89: gatehouse.command.ProposeTrust.files:type_name -> gatehouse.command.StatusFile
+	110, // 90: gatehouse.command.StatusFile.version:type_name -> gatehouse.command.TrustVersion
+	167, // 91: gatehouse.command.StatusFile.subject:type_name -> gatehouse.command.Subject
 	4,   // 92: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	4,   // 93: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	110, // 94: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	123, // 95: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	118, // 96: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	111, // 94: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	124, // 95: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	119, // 96: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
 	4,   // 97: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
 	4,   // 98: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	120, // 99: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	120, // 100: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	120, // 101: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	121, // 99: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	121, // 100: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	121, // 101: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	4,   // 102: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	4,   // 103: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	275, // 104: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	166, // 105: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	271, // 106: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	276, // 104: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	167, // 105: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	272, // 106: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	4,   // 107: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	128, // 108: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	277, // 109: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	273, // 110: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	273, // 111: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	216, // 112: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	137, // 113: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	138, // 114: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	137, // 115: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	273, // 116: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	43,  // 117: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	216, // 118: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	142, // 119: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	43,  // 120: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	216, // 121: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	166, // 122: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	273, // 123: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	266, // 124: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	129, // 108: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	278, // 109: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	274, // 110: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	274, // 111: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	217, // 112: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	138, // 113: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	139, // 114: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	138, // 115: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	274, // 116: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	44,  // 117: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	217, // 118: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	143, // 119: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	44,  // 120: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	217, // 121: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	167, // 122: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	274, // 123: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	267, // 124: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
 	4,   // 125: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	266, // 126: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	267, // 126: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
 	4,   // 127: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	143, // 128: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	141, // 129: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	147, // 130: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	180, // 131: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	182, // 132: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	281, // 133: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	291, // 134: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	278, // 135: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	147, // 136: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	168, // 137: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	151, // 138: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	157, // 139: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	161, // 140: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	203, // 141: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	144, // 128: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	142, // 129: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	148, // 130: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	181, // 131: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	183, // 132: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	282, // 133: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	292, // 134: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	279, // 135: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	148, // 136: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	169, // 137: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	152, // 138: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	158, // 139: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	162, // 140: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	204, // 141: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	16,  // 142: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	110, // 143: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	259, // 144: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	123, // 145: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	118, // 146: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	121, // 147: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	122, // 148: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	225, // 149: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	165, // 150: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	109, // 151: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	109, // 152: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	109, // 153: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	109, // 154: gatehouse.command.Tenant.status_files:type_name -> gatehouse.command.TrustVersion
-	37,  // 155: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	59,  // 156: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	111, // 143: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	260, // 144: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	124, // 145: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	119, // 146: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	122, // 147: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	123, // 148: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	226, // 149: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	166, // 150: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	110, // 151: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	110, // 152: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	110, // 153: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	110, // 154: gatehouse.command.Tenant.status_files:type_name -> gatehouse.command.TrustVersion
+	38,  // 155: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	60,  // 156: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
 	22,  // 157: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	165, // 158: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	165, // 159: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	167, // 160: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	166, // 158: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	166, // 159: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	168, // 160: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
 	4,   // 161: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	169, // 162: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	170, // 163: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	171, // 164: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	180, // 165: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	171, // 166: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	180, // 167: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	172, // 168: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	26,  // 169: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	278, // 170: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	279, // 171: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	177, // 172: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	146, // 173: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	170, // 162: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	171, // 163: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	172, // 164: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	181, // 165: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	172, // 166: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	181, // 167: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	173, // 168: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	27,  // 169: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	279, // 170: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	280, // 171: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	178, // 172: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	147, // 173: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
 	4,   // 174: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	191, // 175: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	183, // 176: gatehouse.command.Template.means:type_name -> gatehouse.command.Mean
-	185, // 177: gatehouse.command.AddMeans.faces:type_name -> gatehouse.command.FaceMeans
-	183, // 178: gatehouse.command.FaceMeans.means:type_name -> gatehouse.command.Mean
-	187, // 179: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	191, // 180: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	190, // 181: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	190, // 182: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	192, // 183: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	192, // 184: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	192, // 175: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	184, // 176: gatehouse.command.Template.means:type_name -> gatehouse.command.Mean
+	186, // 177: gatehouse.command.AddMeans.faces:type_name -> gatehouse.command.FaceMeans
+	184, // 178: gatehouse.command.FaceMeans.means:type_name -> gatehouse.command.Mean
+	188, // 179: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	192, // 180: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	191, // 181: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	191, // 182: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	193, // 183: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	193, // 184: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
 	4,   // 185: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	192, // 186: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	192, // 187: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	195, // 188: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	196, // 189: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	199, // 190: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	199, // 191: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	199, // 192: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	180, // 193: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	193, // 186: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	193, // 187: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	196, // 188: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	197, // 189: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	200, // 190: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	200, // 191: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	200, // 192: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	181, // 193: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
 	1,   // 194: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	210, // 195: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	213, // 196: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	211, // 197: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	216, // 198: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	211, // 195: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	214, // 196: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	212, // 197: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	217, // 198: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
 	4,   // 199: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	218, // 200: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	180, // 201: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	218, // 202: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	219, // 200: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	181, // 201: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	219, // 202: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
 	4,   // 203: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	210, // 204: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	165, // 205: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	226, // 206: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	225, // 207: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	164, // 208: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	226, // 209: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	230, // 210: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	230, // 211: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	229, // 212: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	235, // 213: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	245, // 214: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	163, // 215: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	164, // 216: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	220, // 217: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	102, // 218: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	248, // 219: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	255, // 220: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	256, // 221: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	245, // 222: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	244, // 223: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	211, // 204: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	166, // 205: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	227, // 206: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	226, // 207: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	165, // 208: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	227, // 209: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	231, // 210: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	231, // 211: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	230, // 212: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	236, // 213: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	246, // 214: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	164, // 215: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	165, // 216: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	221, // 217: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	103, // 218: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	249, // 219: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	256, // 220: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	257, // 221: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	246, // 222: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	245, // 223: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
 	4,   // 224: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
 	4,   // 225: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	246, // 226: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	248, // 227: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	248, // 228: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	248, // 229: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	247, // 226: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	249, // 227: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	249, // 228: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	249, // 229: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
 	4,   // 230: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
 	4,   // 231: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	252, // 232: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	250, // 233: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	248, // 234: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	253, // 232: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	251, // 233: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	249, // 234: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
 	4,   // 235: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
 	4,   // 236: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	255, // 237: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	256, // 237: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
 	4,   // 238: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
 	4,   // 239: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	212, // 240: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	258, // 241: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	213, // 242: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	213, // 240: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	259, // 241: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	214, // 242: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
 	4,   // 243: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
 	4,   // 244: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	266, // 245: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	263, // 246: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	262, // 247: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	267, // 245: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	264, // 246: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	263, // 247: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
 	4,   // 248: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
 	2,   // 249: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	266, // 250: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
-	248, // 251: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
-	250, // 252: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
-	195, // 253: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
-	244, // 254: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
-	118, // 255: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
-	57,  // 256: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
-	266, // 257: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
+	267, // 250: gatehouse.command.OpenProposal.policy:type_name -> gatehouse.command.Proposal
+	249, // 251: gatehouse.command.OpenProposal.periods:type_name -> gatehouse.command.Periods
+	251, // 252: gatehouse.command.OpenProposal.undo:type_name -> gatehouse.command.UndoRetention
+	196, // 253: gatehouse.command.OpenProposal.step:type_name -> gatehouse.command.ModelProposal
+	245, // 254: gatehouse.command.OpenProposal.backup:type_name -> gatehouse.command.BackupProposal
+	119, // 255: gatehouse.command.OpenProposal.request:type_name -> gatehouse.command.TenantRequest
+	58,  // 256: gatehouse.command.OpenProposal.reset:type_name -> gatehouse.command.ResetTime
+	267, // 257: gatehouse.command.OpenProposal.approval:type_name -> gatehouse.command.Proposal
 	4,   // 258: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	275, // 259: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	275, // 260: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	275, // 261: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	272, // 262: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	271, // 263: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	266, // 264: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	270, // 265: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	272, // 266: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	216, // 267: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	276, // 268: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	276, // 259: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	276, // 260: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	276, // 261: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	273, // 262: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	272, // 263: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	267, // 264: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	271, // 265: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	273, // 266: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	217, // 267: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	277, // 268: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
 	4,   // 269: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
 	4,   // 270: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	271, // 271: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	272, // 271: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
 	4,   // 272: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	266, // 273: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	218, // 274: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	278, // 275: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	279, // 276: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	280, // 277: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	128, // 278: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	273, // 279: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	284, // 280: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	284, // 281: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	287, // 282: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	281, // 283: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	284, // 284: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	282, // 285: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	182, // 286: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	216, // 287: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	281, // 288: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	292, // 289: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	142, // 290: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	182, // 291: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	180, // 292: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	298, // 293: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	298, // 294: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	298, // 295: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	298, // 296: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	299, // 297: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	267, // 273: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	219, // 274: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	279, // 275: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	280, // 276: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	281, // 277: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	129, // 278: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	274, // 279: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	285, // 280: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	285, // 281: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	288, // 282: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	282, // 283: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	285, // 284: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	283, // 285: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	183, // 286: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	217, // 287: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	282, // 288: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	293, // 289: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	143, // 290: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	183, // 291: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	181, // 292: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	299, // 293: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	299, // 294: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	299, // 295: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	299, // 296: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	300, // 297: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
 	0,   // 298: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
 	299, // [299:299] is the sub-list for method output_type
 	299, // [299:299] is the sub-list for method input_type
@@ -26413,15 +26473,15 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[17].OneofWrappers = []any{}
-	file_command_proto_msgTypes[81].OneofWrappers = []any{}
-	file_command_proto_msgTypes[86].OneofWrappers = []any{}
+	file_command_proto_msgTypes[82].OneofWrappers = []any{}
+	file_command_proto_msgTypes[87].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   296,
+			NumMessages:   297,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -55,6 +55,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	c.State = CaseWaiting
 	a.cancelSimulatedReview(s)
 	s.Deaths = 0
+	s.ChipReadings = 0
 	s.State = Collecting
 	s.Failure = p.Retakes[slots[0]] + ":" + slots[0]
 	s.ExpiresNs = a.MonotonicTime() + p.TtlNs

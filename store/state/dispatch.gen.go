@@ -320,6 +320,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.discardList(payload.(*command.ActivateList))
 	case command.Type_ADD_MEANS:
 		return a.addMeans(payload.(*command.AddMeans))
+	case command.Type_BEGIN_CHIP_READING:
+		return a.beginChipReading(payload.(*command.BeginChipReading))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

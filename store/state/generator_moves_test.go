@@ -150,6 +150,7 @@ func (g *generator) proceed(s *command.Session) {
 		return
 	}
 	if oneOf(g, true, false, false, false, false, false, false, false) {
+		g.stepAbout(s, g.beginChipReading(s.Id))
 		g.upload(s, state.SlotChip)
 		return
 	}
