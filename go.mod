@@ -4,6 +4,7 @@ go 1.26.0
 
 require (
 	filippo.io/age v1.3.2
+	github.com/aead/cmac v0.0.0-20160719120800-7af84192f0b1
 	github.com/agnivade/levenshtein v1.2.2
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/boombuler/barcode v1.1.1
@@ -17,6 +18,7 @@ require (
 	github.com/descope/virtualwebauthn v1.0.3
 	github.com/ericlevine/zxinggo v0.1.0
 	github.com/getkin/kin-openapi v0.153.0
+	github.com/gmrtd/gmrtd v0.12.2
 	github.com/go-jose/go-jose/v4 v4.1.8
 	github.com/go-text/typesetting v0.3.5
 	github.com/go-webauthn/webauthn v0.18.2
@@ -99,6 +101,7 @@ require (
 	github.com/minio/crc64nvme v1.1.1 // indirect
 	github.com/minio/md5-simd v1.1.2 // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
+	github.com/osanderson/brainpool v0.0.0-20240902133831-007b606d9412 // indirect
 	github.com/philhofer/fwd v1.2.0 // indirect
 	github.com/prometheus/procfs v0.22.0 // indirect
 	github.com/rs/xid v1.6.0 // indirect

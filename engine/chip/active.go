@@ -53,6 +53,14 @@ func checkSignedNonce(groups map[string][]byte, nonce, response []byte) error {
 	return err
 }
 
+// ResponseSize returns the length of a signature with the RSA key in DG15, which may not fit a short answer. It is 0 for other keys.
+func ResponseSize(dg15 []byte) int {
+	if key := parseKey(openGroup(15, dg15).read(tagSequence).raw); key.rsa != nil {
+		return key.rsa.Size()
+	}
+	return 0
+}
+
 func parseActiveAlgorithm(dg14 []byte) (algorithm, error) {
 	infos := openGroup(14, dg14).read(tagSet)
 	for infos.more() {

@@ -1,8 +1,8 @@
 // Package chip authenticates the data of an electronic travel document (ICAO Doc 9303, parts 10 to 12).
 //
 // Passive authentication proves that a state signed the data groups: their hashes are in EF.SOD, a document
-// signer signed that, and a trusted CSCA certified the signer. Active authentication proves that the data
-// came from the chip itself and not from a copy. The package uses no clock, disk or network.
+// signer signed that, and a trusted CSCA certified the signer. A Proof shows that the data came from the chip
+// itself and not from a copy. The package uses no clock, disk or network; package terminal talks to a chip.
 package chip
 
 import (
@@ -35,15 +35,26 @@ const (
 	Malformed     Status = "malformed"
 )
 
-// Clone is the outcome of active authentication.
+// Proof is a way in which a chip shows that it holds a private key that cannot be copied with its files.
+type Proof string
+
+// Only a terminal can witness the last three, because whoever holds the terminal's keys can forge their transcripts.
+const (
+	ActiveAuthentication Proof = "active_authentication"
+	ChipAuthentication   Proof = "chip_authentication"
+	PACECAM              Proof = "pace_cam"
+	ProofFailed          Proof = "failed" // the chip took part in one of the last two, with another key than the signed one
+)
+
+// Clone says whether the files came from the chip itself.
 type Clone string
 
-// A chip whose EF.SOD lists DG15 is never CloneNotSupported, whatever was left out of the upload.
+// A chip whose signed files announce a proof is never CloneNotSupported, whatever was left out.
 const (
-	CloneExcluded     Clone = "excluded"      // the chip signed the nonce
-	CloneSuspected    Clone = "suspected"     // the response is wrong
-	CloneNotChecked   Clone = "not_checked"   // DG15, the nonce or the response is missing, or passive authentication failed
-	CloneNotSupported Clone = "not_supported" // EF.SOD lists no key for active authentication
+	CloneExcluded     Clone = "excluded"      // the chip gave a proof
+	CloneSuspected    Clone = "suspected"     // a proof is wrong
+	CloneNotChecked   Clone = "not_checked"   // no proof came that could be checked, or passive authentication failed
+	CloneNotSupported Clone = "not_supported" // the signed files announce no proof
 )
 
 // NonceSize is the length of the challenge for active authentication.
@@ -66,6 +77,9 @@ type Result struct {
 	CloneErr  error // why Clone is CloneSuspected or CloneNotChecked
 	ListsDG15 bool  // whether EF.SOD says that the chip can do active authentication
 
+	Announced []Proof // what the signed files say that the chip can do, as far as they were sent
+	Proof     Proof   // the one that the chip gave, if Clone is CloneExcluded
+
 	Signer      *Certificate // nil if EF.SOD could not be read
 	CSCA        *Certificate // nil if none certified the signer
 	SigningTime time.Time    // zero if EF.SOD does not say
@@ -77,4 +91,10 @@ type Result struct {
 	MRZ      []string // the lines of DG1
 	Portrait []byte   // the first picture of DG2: JPEG or JPEG 2000
 	FullName string   // from DG11 if it is there, as "SURNAME<<GIVEN<NAMES" in the national script
+
+	listsDG14 bool
 }
+
+// LacksProof reports whether genuine files came without the proof that they announce, or without the DG14 that would
+// tell. Anybody who has once read the chip can send those, so they must not count as the chip.
+func (r Result) LacksProof() bool { return r.Status == Authentic && r.Clone == CloneNotChecked }

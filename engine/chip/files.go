@@ -47,6 +47,10 @@ const unneeded = "unneeded"
 type Files struct {
 	Data     map[string][]byte // by "SOD" and "DG1" to "DG16"
 	Response []byte            // the chip's signature of the nonce, with or without the status word 90 00
+
+	// Only a terminal's own reading may fill these two, because Verify takes its word. Add and ReadDir never do.
+	Proof        Proof  // ChipAuthentication, PACECAM, ProofFailed or none
+	CardSecurity []byte // EF.CardSecurity, which has the key of PACECAM
 }
 
 // identify returns what a file is according to its tag, or "".
@@ -61,7 +65,7 @@ func identify(b []byte) string {
 		switch oid := file.signedDataBody().find(tagSequence).oid(); {
 		case isSecurityObject(oid):
 			return SOD
-		case oid == "0.4.0.127.0.7.3.2.1": // EF.CardSecurity
+		case oid == oidCardSecurity:
 			return unneeded
 		}
 	case b[0] == 0x60 && file.next().find(0x5f01).more(), // EF.COM
@@ -160,7 +164,7 @@ func (f Files) Check() error {
 
 // checkSet checks the keys and sizes, since Data may have been filled without Add.
 func (f Files) checkSet() error {
-	size := 0
+	size := len(f.CardSecurity)
 	for _, key := range slices.Sorted(maps.Keys(f.Data)) {
 		b := f.Data[key]
 		switch kind := identify(b); {

@@ -74,3 +74,22 @@ func (o securityObject) matches(group string, b []byte) bool {
 	file.endOfFile()
 	return *file.err == nil && bytes.Equal(o.hashes[group], digest(o.digest.hash, unpadded))
 }
+
+// ListedGroups returns the names of the data groups that EF.SOD lists. It checks no signature, and only tells a reader what to ask for.
+func ListedGroups(sod []byte) ([]string, error) {
+	s, err := parseSOD(sod)
+	if err != nil {
+		return nil, err
+	}
+	object, err := parseSecurityObject(s.content)
+	if err != nil {
+		return nil, fmt.Errorf("EF.SOD: %w", err)
+	}
+	var names []string
+	for i := range len(groupTags) {
+		if name := groupName(i + 1); object.lists(name) {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Verify does passive authentication and, if that succeeds, active authentication. The nonce is the challenge
+// Verify does passive authentication and, if that succeeds, judges the chip's proofs. The nonce is the challenge
 // that the chip was given, or nil. A result can be Authentic and CloneSuspected at once: the data is genuine,
 // and the chip is not.
 func Verify(f Files, anchors Anchors, nonce []byte) Result {
@@ -16,13 +16,7 @@ func Verify(f Files, anchors Anchors, nonce []byte) Result {
 		r.CloneErr = errors.New("the chip's data is not authenticated")
 		return r
 	}
-	if !r.ListsDG15 {
-		r.Clone = CloneNotSupported
-	} else if r.CloneErr = checkResponse(groups, nonce, f.Response); r.CloneErr == nil {
-		r.Clone = CloneExcluded
-	} else if errors.Is(r.CloneErr, ErrTampered) {
-		r.Clone = CloneSuspected
-	}
+	r.judgeProofs(f, groups, anchors, nonce)
 	return r
 }
 
@@ -87,6 +81,7 @@ func (r *Result) checkHashes(s *signedData, f Files) (map[string][]byte, error) 
 		return nil, fmt.Errorf("EF.SOD: %w", err)
 	}
 	r.ListsDG15 = object.lists(DG15)
+	r.listsDG14 = object.lists(DG14)
 	groups := map[string][]byte{}
 	for i := range len(groupTags) {
 		name := groupName(i + 1)

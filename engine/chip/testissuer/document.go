@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"image/jpeg"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,11 @@ type Document struct {
 	FullName string // for DG11, which is left out without it
 	Passive  bool   // leaves out the key for active authentication
 
+	// These add to DG14. All use P-256 and AES-128, and the key that ChipKey returns.
+	PACE, CAM, ChipAuthentication bool
+
+	Groups map[int][]byte // further data groups, which replace those that follow from the other fields
+
 	ISO39794    bool      // encodes DG2 by ISO/IEC 39794-5 instead of 19794-5
 	SigningTime time.Time // left out if zero
 	SignedBy    Role      // the default is DocumentSigner
@@ -32,13 +38,18 @@ func (i *Issuer) Issue(d Document) (chip.Files, error) {
 	if d.FullName != "" {
 		groups[11] = tlv(0x6b, tlv(0x5c, []byte{0x5f, 0x0e}), tlv(0x5f0e, []byte(d.FullName)))
 	}
+	infos := i.securityInfos(d, groups[1])
 	if !d.Passive {
 		k := i.key(string(groups[1]))
 		groups[15] = tlv(0x6f, k.public)
 		if k.curve != nil {
-			groups[14] = tlv(0x6e, set(sequence(oid("2.23.136.1.1.5"), small(1), oid("0.4.0.127.0.7.1.1.4.1."+idsOf(k.hash).plain))))
+			infos = append(infos, sequence(oid("2.23.136.1.1.5"), small(1), oid("0.4.0.127.0.7.1.1.4.1."+idsOf(k.hash).plain)))
 		}
 	}
+	if infos != nil {
+		groups[14] = tlv(0x6e, set(infos...))
+	}
+	maps.Copy(groups, d.Groups)
 	f := chip.Files{Data: map[string][]byte{}}
 	var hashes [][]byte
 	for n := 1; n <= 16; n++ {
