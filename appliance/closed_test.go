@@ -155,6 +155,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "getPresentation", "pushStatusLists": // need a wallet or its issuer; getChip and changeTrust take the same paths
 			continue
+		case "relayChip": // needs a WebSocket; putChip stores by the same path
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings",

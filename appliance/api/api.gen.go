@@ -1257,7 +1257,10 @@ type ApiVersion string
 
 // Assurance What a decision rests on. Later releases add values for stronger evidence
 type Assurance struct {
-	// CloningExcluded Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time
+	// ChipProof How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions before 0.8.0
+	ChipProof *string `json:"chip_proof,omitempty"`
+
+	// CloningExcluded Only with `chip`. `true`: the chip proved in this session that it is no copy. `false`: the data may have been copied from the chip at any time
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 
 	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `wallet`: a wallet has presented a credential in its place. `none`: a re-authentication
@@ -2035,7 +2038,7 @@ type ChipForm struct {
 
 // ChipReport What was found of the document's chip. Only for the roles reviewer and compliance
 type ChipReport struct {
-	// Clone Active authentication: `excluded`, `suspected`, `not_checked` or `not_supported`
+	// Clone Whether it is a copy: `excluded`, `suspected`, `not_checked` or `not_supported`
 	Clone string `json:"clone"`
 
 	// CrlChecked Whether the trust store had a CRL of the CSCA's country
@@ -2051,7 +2054,10 @@ type ChipReport struct {
 	Mrz *[]string `json:"mrz,omitempty"`
 
 	// Problem Why the chip is not authentic
-	Problem  *string    `json:"problem,omitempty"`
+	Problem *string `json:"problem,omitempty"`
+
+	// Proof What has excluded a copy, as `chip_proof` in the assurance
+	Proof    *string    `json:"proof,omitempty"`
 	SignedAt *time.Time `json:"signed_at,omitempty"`
 
 	// Signer Subject of the document signer's certificate

@@ -374,7 +374,9 @@ paths:
         is stored completely or not at all, and replaces an earlier one. A session
         accepts three; the same bytes again do not count. The structure of the files is
         checked at once, their signatures when the session is submitted. A request with
-        fingerprints or irises (DG3, DG4) is refused.
+        fingerprints or irises (DG3, DG4) is refused. If the files announce a proof against
+        copies, they count as the chip only with a correct `chip_response`; `relayChip` checks
+        the other proofs.
       parameters: [{$ref: "#/components/parameters/IfMatch"}]
       requestBody:
         required: true
@@ -392,6 +394,28 @@ paths:
         "412": {$ref: "#/components/responses/Changed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/chip/relay:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    get:
+      operationId: relayChip
+      tags: [sessions]
+      summary: Let the node read the document's chip
+      description: |
+        A WebSocket over HTTP/1.1, on which the caller passes the node's commands to the
+        chip and the answers back. The manual specifies the chip relay protocol. The node
+        opens the chip with the MRZ in the session's picture, or with a card access number,
+        checks that it is no copy, and stores its files in place of an earlier reading.
+      responses:
+        "101": {description: The reading begins}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
@@ -1256,7 +1280,8 @@ components:
         document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `wallet`: a wallet has presented a credential in its place. `none`: a re-authentication", example: visual}
         proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip`, `signed_code` or `wallet`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
         statement: {$ref: "#/components/schemas/ProofStatement"}
-        cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
+        cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip proved in this session that it is no copy. `false`: the data may have been copied from the chip at any time"}
+        chip_proof: {type: string, description: "How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions before 0.8.0"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         vouched_by: {type: string, description: "The client or user who uploaded the selfie, and vouches that the customer was there"}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
@@ -1291,7 +1316,8 @@ components:
       properties:
         status: {type: string, description: "Passive authentication: `authentic`, `unknown_csca`, `unsupported`, `revoked`, `tampered`, `invalid_signer` or `malformed`"}
         problem: {type: string, description: Why the chip is not authentic}
-        clone: {type: string, description: "Active authentication: `excluded`, `suspected`, `not_checked` or `not_supported`"}
+        clone: {type: string, description: "Whether it is a copy: `excluded`, `suspected`, `not_checked` or `not_supported`"}
+        proof: {type: string, description: "What has excluded a copy, as `chip_proof` in the assurance"}
         signer: {type: string, description: Subject of the document signer's certificate}
         csca: {type: string, description: Subject of the CSCA that certified the signer}
         signed_at: {type: string, format: date-time}

@@ -21,14 +21,14 @@ func (t *trial) captureCustomers() {
 		require(s.CaptureLink != nil && s.Subject == b.customer.Subject, "the session has no link, or is not the customer's")
 		t.useLink(s.CaptureLink.Url)
 		s = t.awaitState(b, s.Id, api.SessionStateReview) // a still picture cannot take the challenge
-		requireChip(s, false)
+		requireAssurance(s, "visual")                     // the app has uploaded the files without the proof that they announce
 		t.approve(b, s)
 		b.captured = s.Id
 		t.awaitWebhook(b, "session.decided", s.Id)
 		t.requireForwarded(s.Id, t.primary...)
 
 		attended := t.verify(b, "customer", api.SessionStateApproved, "--document chipped.jpg --chip chip --attended --selfie", customerSelfie)
-		requireChip(attended, true)
+		requireAssurance(attended, "chip")
 		for _, session := range []string{s.Id, attended.Id} {
 			t.keepPictures(b, session, "chipped.jpg", customerSelfie)
 			t.rememberSession(b, session)
@@ -36,10 +36,10 @@ func (t *trial) captureCustomers() {
 	}
 }
 
-func requireChip(s api.Session, cloningExcluded bool) {
+func requireAssurance(s api.Session, document string) {
 	require(s.Decision != nil && s.Decision.Assurance != nil, "%s has no assurance", s.Id)
 	a := s.Decision.Assurance
-	require(a.Document == "chip" && (a.CloningExcluded != nil && *a.CloningExcluded) == cloningExcluded, "%s has the assurance %+v", s.Id, *a)
+	require(a.Document == document && (a.CloningExcluded != nil && *a.CloningExcluded) == (document == "chip"), "%s has the assurance %+v", s.Id, *a)
 }
 
 // useLink follows docs/reference/capture-protocol.md. Each request goes to another node, as behind a load balancer.

@@ -14,7 +14,7 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// A specimen chip answers each session's nonce, whatever response its directory holds.
+// The node reads a specimen's chip, whatever response its directory holds, and even before it has the picture.
 func TestSessionWithChip(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
@@ -43,7 +43,7 @@ func TestSessionWithChip(t *testing.T) {
 	runVerify := func() session {
 		o := s.runAs(t, "branch", append(verify, "--json")...)
 		require.Zero(t, o.code, "exit code: %+v", o)
-		assert.Contains(t, o.stderr, "answered the nonce in its place", "warning")
+		assert.Contains(t, o.stderr, "simulated its chip", "warning")
 		return decodeOne[session](t, o.stdout)
 	}
 	first := runVerify()
@@ -59,7 +59,7 @@ func TestSessionWithChip(t *testing.T) {
 	o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir)
 	assert.Zero(t, o.code, "exit code: %+v", o)
 	assert.Contains(t, o.stdout, "try 1")
-	assert.Contains(t, o.stdout, "instead of AA.bin")
+	assert.Contains(t, o.stderr, "simulated its chip", "warning")
 	for slot, want := range map[string]string{"chip": "ask for document_front", "photo": "use one of document_front, document_back"} {
 		o := s.runAs(t, "branch", "case", "retake", other.ID, slot)
 		assert.NotZero(t, o.code, "exit code: %+v", o)

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,7 +71,7 @@ func (term *terminal) follow(page string, before map[string]func()) {
 		switch {
 		case language == "text":
 			term.expect(output, body)
-		case language == "yaml": // settings, which are no commands
+		case slices.Contains([]string{"yaml", "go", "kotlin", "swift"}, language): // settings and programs, which are no commands
 		case language != "sh":
 			t.Fatalf("%s: mark this block as sh or text, so that it is tested:\n%s", page, body)
 		case strings.HasPrefix(body, "gatehouse run "):

@@ -20,6 +20,6 @@ func TestVerifyASpecimenChip(t *testing.T) {
 	mustRun(t, "specimen", "--chip", dir, "--chip-nonce", nonce)
 	out := mustRun(t, verify...)
 	assert.Contains(t, out, "ACCEPTED")
-	assert.Contains(t, out, "by its chip (cloning excluded)")
+	assert.Contains(t, out, "by its chip (cloning excluded by active authentication)")
 	gatehouse(t, "verify", "--document", page, "--selfie", obama2, "--chip", t.TempDir()).assertErrorLine(t, "SOD is missing")
 }

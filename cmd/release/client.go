@@ -14,11 +14,14 @@ import (
 // clientArchive is the name of the Go module for integrators.
 const clientArchive = "gatehouse-go.zip"
 
+// relayLibrary is needed only by the package relay. The module does not require it, so that other programs still build without a network.
+const relayLibrary = "github.com/coder/websocket/"
+
 // writeClientModule archives the Go client of the sources in root as a module of its own, with what it imports and an example.
 // The module keeps the name gatehouse, so that programs which were written against a checkout keep their imports.
 func writeClientModule(root, archive string) error {
 	const listing = `{{if not .Standard}}{{range .GoFiles}}{{$.ImportPath}}/{{.}} {{end}}{{range .EmbedFiles}}{{$.ImportPath}}/{{.}} {{end}}{{end}}`
-	listed, err := output("go", "list", "-C", root, "-deps", "-f", listing, "./appliance/client/example")
+	listed, err := output("go", "list", "-C", root, "-deps", "-f", listing, "./appliance/client/example", "./appliance/client/relay")
 	if err != nil {
 		return err
 	}
@@ -28,6 +31,9 @@ func writeClientModule(root, archive string) error {
 	}
 	for _, path := range append(strings.Fields(string(listed)), "gatehouse/LICENSE") {
 		name, isOwn := strings.CutPrefix(path, "gatehouse/")
+		if strings.HasPrefix(path, relayLibrary) {
+			continue
+		}
 		if !isOwn {
 			return fmt.Errorf("the Go client needs %s; let it import only the standard library", path)
 		}

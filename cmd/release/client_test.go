@@ -26,6 +26,7 @@ func TestClientModule(t *testing.T) {
 	require.NoError(t, err)
 	defer archive.Close()
 	require.NoError(t, os.CopyFS(dir, archive))
+	assert.FileExists(t, filepath.Join(dir, "gatehouse-go/appliance/client/relay/relay.go"))
 
 	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, "Bearer gh_key", r.Header.Get("Authorization"), "the credential")

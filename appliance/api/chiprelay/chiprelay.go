@@ -91,6 +91,8 @@ type Failure struct {
 	Reason Reason `json:"reason"`
 	Detail string `json:"detail"`
 	Again  bool   `json:"again"` // whether the same reading may succeed on a new connection
+	// Cause is a fault of the node, for its log. It is never sent.
+	Cause error `json:"-"`
 }
 
 // Fail returns the failure for a reason.

@@ -136,6 +136,7 @@ func Routes() []Route {
 		{"recordConsent", "POST", "/v1/sessions/{session}/consent", []Role{Operator}, "consent.record", 0},
 		{"putChip", "PUT", "/v1/sessions/{session}/chip", []Role{Operator}, "session.evidence.add", Bulk},
 		{"getChip", "GET", "/v1/sessions/{session}/chip", []Role{Reviewer, Compliance}, "access.evidence", WhileSuspended},
+		{"relayChip", "GET", "/v1/sessions/{session}/chip/relay", []Role{Operator}, "session.chip.read", Bulk},
 		{"getPresentation", "GET", "/v1/sessions/{session}/wallet", []Role{Reviewer, Compliance}, "access.evidence", WhileSuspended},
 		{"attendSession", "PUT", "/v1/sessions/{session}/attendance", []Role{Operator}, "liveness.attend", 0},
 		{"submitSession", "POST", "/v1/sessions/{session}/submit", []Role{Operator}, "session.submit", 0},

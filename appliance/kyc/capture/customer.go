@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/engine/chip/terminal"
 	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -50,12 +51,39 @@ func (s *Service) Decline(ctx context.Context, c Caller) error {
 // Put stores a picture, or the document's chip, in the caller's session. View then says whether it must be taken again.
 // Sending the same picture twice uses one try.
 func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {
+	if err := s.checkSlot(c, up.Slot); err != nil {
+		return err
+	}
+	up.Session, up.Repeated = c.Session, false
+	_, err := s.sessions.Put(ctx, c.Caller, up)
+	return s.explain(c, err)
+}
+
+// CheckChipReading returns an error if the caller's session cannot start a reading of the document's chip now.
+func (s *Service) CheckChipReading(c Caller) error {
+	if err := s.checkSlot(c, state.SlotChip); err != nil {
+		return err
+	}
+	return s.explain(c, s.sessions.CheckChipReading(c.Caller, c.Session))
+}
+
+// ReadChip reads the document's chip into the caller's session through a relay.
+func (s *Service) ReadChip(ctx context.Context, c Caller, r session.ChipReading, relay terminal.Relay) error {
+	if err := s.checkSlot(c, state.SlotChip); err != nil {
+		return err
+	}
+	r.Session = c.Session
+	return s.explain(c, s.sessions.ReadChip(ctx, c.Caller, r, relay))
+}
+
+// checkSlot returns an error unless the customer may fill a slot now.
+func (s *Service) checkSlot(c Caller, slot string) error {
 	row, err := s.store.Session(c.Tenant, c.Session)
 	if err != nil {
 		return err
 	}
-	switch kind := state.LookupSlot(up.Slot).Kind; {
-	case kind != state.PictureSlot && kind != state.ChipSlot, !state.TakesSlot(row, up.Slot):
+	switch kind := state.LookupSlot(slot).Kind; {
+	case kind != state.PictureSlot && kind != state.ChipSlot, !state.TakesSlot(row, slot):
 		return problem.New(problem.BadValue, "this verification takes no such picture").WithField("slot")
 	case !isOpen(row):
 		return s.explain(c, proposal.Refusal(state.SessionClosed))
@@ -63,12 +91,10 @@ func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {
 		return problem.New(problem.EvidenceMissing, "the consent is missing").WithField("consent").WithAdvice("consent first")
 	case state.AwaitsStaff(row):
 		return stoppedError()
-	case state.IsKeptForReviewer(row, up.Slot):
+	case state.IsKeptForReviewer(row, slot):
 		return problem.New(problem.TriesUsedUp, "this picture was not asked for again").WithField("slot")
 	}
-	up.Session, up.Repeated = c.Session, false
-	_, err = s.sessions.Put(ctx, c.Caller, up)
-	return s.explain(c, err)
+	return nil
 }
 
 func stoppedError() error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine/chip"
 )
 
 // Assurance states what evidence a decision is based on, so that a check of pictures is not mistaken for a
@@ -15,8 +16,10 @@ type Assurance struct {
 	Proof string `json:"proof,omitempty"`
 	// Statement is what that proof says. It is nil without one, and in decisions of earlier releases.
 	Statement *ruleset.Statement `json:"statement,omitempty"`
-	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
+	// CloningExcluded says whether the chip has proven in this session that it is no copy. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
+	// ChipProof names how it has, as a chip.Proof. It is empty in decisions of earlier releases.
+	ChipProof string `json:"chip_proof,omitempty"`
 	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
 	Presence string `json:"presence"`
 	// VouchedBy is the client or user who has uploaded the selfie, and vouches that the customer was there.
@@ -43,6 +46,19 @@ func PictureAssurance() Assurance {
 // IsCloningExcluded reports whether the chip is proven to be the original.
 func (a Assurance) IsCloningExcluded() bool { return a.CloningExcluded != nil && *a.CloningExcluded }
 
+// ChipProofName returns what people call a chip's proof against copies.
+func ChipProofName(p chip.Proof) string {
+	switch p {
+	case chip.ActiveAuthentication:
+		return "active authentication"
+	case chip.ChipAuthentication:
+		return "chip authentication"
+	case chip.PACECAM:
+		return "PACE-CAM"
+	}
+	return string(p)
+}
+
 // String describes the assurance for people. It passes on values that only a newer release knows.
 func (a Assurance) String() string {
 	document, presence := a.Document, a.Presence
@@ -51,6 +67,8 @@ func (a Assurance) String() string {
 		document = "visually"
 	case document == WalletCheck:
 		document = "as a wallet's credential"
+	case document == ChipCheck && a.ChipProof != "":
+		document = "by its chip (cloning excluded by " + ChipProofName(chip.Proof(a.ChipProof)) + ")"
 	case document == ChipCheck && a.IsCloningExcluded():
 		document = "by its chip (cloning excluded)"
 	case document == ChipCheck:

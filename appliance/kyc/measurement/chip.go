@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 )
 
@@ -20,6 +21,7 @@ type ChipReport struct {
 	Status  chip.Status `json:"status"`
 	Problem string      `json:"problem,omitempty"` // why Status is not authentic
 	Clone   chip.Clone  `json:"clone"`
+	Proof   chip.Proof  `json:"proof,omitempty"` // what has excluded a copy
 	// Signer and CSCA are the subjects of the certificates.
 	Signer     string    `json:"signer,omitempty"`
 	CSCA       string    `json:"csca,omitempty"`
@@ -40,11 +42,39 @@ func (c *ChipReport) SuspectsClone() bool { return c != nil && c.Clone == chip.C
 type chipCheck struct {
 	chip.Result
 	test       bool             // the test CSCA certified the signer
-	unanswered bool             // no response came with its files
+	unanswered bool             // neither a response nor a proof came with its files
 	portrait   *alignedFace     // nil if DG2 shows no face that can be read
 	printed    *face.Comparison // of that with the printed portrait; nil if either is missing
 	refuted    bool             // the printed portrait is good enough to judge, and does not match it
 	matched    bool             // the face match used it
+}
+
+// ReadAccessFields returns the fields of a document's MRZ, or nil unless those that open its chip have passed their check digits.
+func (v *Verifier) ReadAccessFields(ctx context.Context, in Evidence) (_ *mrz.Fields, err error) {
+	defer recoverInto(&err)
+	w := &verification{v: v, clock: newStopwatch(), onArrival: true}
+	ctx, end := v.engine.Begin(ctx)
+	defer end()
+	pages, err := w.decodePages(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+
+	var scans []*document.Scan
+	for _, p := range pages {
+		scans = append(scans, p.scan)
+	}
+	options := v.readOptions(nil)
+	options.Text = document.TextNever // the customer is holding the document to the reader meanwhile
+	read, best, err := v.engine.Documents.ReadScans(ctx, scans, options)
+	if err != nil {
+		return nil, err
+	}
+	zone := read[best].MRZ
+	if zone == nil || !zone.Checks[mrz.CheckNumber] || !zone.Checks[mrz.CheckBirth] || !zone.Checks[mrz.CheckExpiry] {
+		return nil, nil
+	}
+	return &zone.Fields, nil
 }
 
 // authenticateChip verifies the chip's signatures, if one was sent.
@@ -68,7 +98,7 @@ func (v *verification) authenticateChip(in Evidence) error {
 		r.Clone = chip.CloneSuspected
 	}
 	v.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
-	v.chip.unanswered = len(in.Chip.Response) == 0
+	v.chip.unanswered = len(in.Chip.Response) == 0 && in.Chip.Proof == ""
 	return nil
 }
 
@@ -136,6 +166,8 @@ func (v *verification) whyChipUnproven() string {
 		return "the chip's data is not proven to be the issuer's"
 	case c.Clone == chip.CloneSuspected:
 		return "the chip may be a copy"
+	case c.LacksProof() && !v.v.policy.TakesUnprovenChips: // whoever has once read the chip has these files
+		return "the chip can prove that it is no copy, but has not"
 	case v.document.Unfinished:
 		return unfinishedNote
 	case v.reading.chip != document.ChipAgrees || len(v.document.Conflicts) > 0 || v.several != "":
@@ -186,7 +218,7 @@ func (v *verification) addChip(r *Result) {
 		return
 	}
 	r.Chip = &ChipReport{Status: c.Status, Clone: c.Clone, SignedAt: c.SigningTime, CRLChecked: c.CRLChecked, MRZ: c.MRZ, Matched: c.matched,
-		TestCSCA: c.test}
+		TestCSCA: c.test, Proof: c.Proof}
 	if c.Err != nil {
 		r.Chip.Problem = c.Err.Error()
 	}
@@ -199,6 +231,7 @@ func (v *verification) addChip(r *Result) {
 	if v.whyChipUnproven() == "" {
 		excluded := c.Clone == chip.CloneExcluded
 		r.Assurance.Document, r.Assurance.CloningExcluded = ChipCheck, &excluded
+		r.Assurance.ChipProof = string(c.Proof)
 	}
 	if c.test {
 		r.Assurance.Waived = append(r.Assurance.Waived, TestCSCA)

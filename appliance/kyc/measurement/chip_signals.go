@@ -57,7 +57,7 @@ func (v *verification) isChipContradicted() bool {
 	return c.refuted || v.reading.chip != document.ChipAgrees && v.reading.chip != document.ChipNotCompared
 }
 
-// addOriginality adds the outcome of active authentication.
+// addOriginality adds whether the chip has proven that it is no copy.
 func (c *chipCheck) addOriginality(l *signalList) {
 	switch {
 	case c.Clone == chip.CloneSuspected && !errors.Is(c.CloneErr, chip.ErrTampered):
@@ -67,11 +67,13 @@ func (c *chipCheck) addOriginality(l *signalList) {
 	case c.Status != chip.Authentic:
 		l.addMissing(ruleset.ChipOriginal, unusedChip)
 	case c.Clone == chip.CloneNotSupported:
-		l.addMissing(ruleset.ChipOriginal, "the chip has no active authentication")
+		l.addMissing(ruleset.ChipOriginal, "the chip has no proof against copies")
+	case errors.Is(c.CloneErr, chip.ErrUnsupported):
+		l.addMissing(ruleset.ChipOriginal, "the chip's proof uses an algorithm that is not supported")
 	case c.unanswered:
-		l.addMissing(ruleset.ChipOriginal, "EF.SOD says that the chip can answer, but its response to the nonce is missing")
+		l.addMissing(ruleset.ChipOriginal, "the signed files announce a proof against copies, but it is missing")
 	default:
-		l.addMissing(ruleset.ChipOriginal, "the chip has active authentication, but no response could be checked")
+		l.addMissing(ruleset.ChipOriginal, "the chip's proof could not be checked")
 	}
 }
 

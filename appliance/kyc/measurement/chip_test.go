@@ -36,6 +36,14 @@ func issue(t *testing.T, by *testissuer.Issuer, lines []string, portrait []byte)
 	return &f
 }
 
+// issuePassive returns the files of a chip that has no proof against copies.
+func issuePassive(t *testing.T, by *testissuer.Issuer, lines []string, portrait []byte) *chip.Files {
+	t.Helper()
+	f, err := by.Issue(testissuer.Document{MRZ: lines, Portrait: portrait, FullName: "ИВАНОВ<<ИВАН<ИЛЬИЧ", Passive: true})
+	require.NoError(t, err)
+	return &f
+}
+
 func codes(r *measurement.Result) string {
 	var all []string
 	for _, reason := range r.Reasons {
@@ -75,7 +83,7 @@ func TestChipsThatProveNothing(t *testing.T) {
 	}
 	unanswered, err := first.Decide(t.Context(), nil)
 	require.NoError(t, err)
-	assert.Contains(t, signal(t, unanswered, ruleset.ChipOriginal).Note, "response to the nonce is missing", "note without a response")
+	assert.Contains(t, signal(t, unanswered, ruleset.ChipOriginal).Note, "announce a proof against copies, but it is missing", "note without a response")
 
 	answered := func(challenge []byte) *chip.Files {
 		f := issue(t, own, page.lines, holder)
@@ -92,8 +100,9 @@ func TestChipsThatProveNothing(t *testing.T) {
 		chip            *chip.Files
 		assurance, code string
 	}{
-		{"not challenged", in.Chip, "by its chip (cloning not excluded)", ""},
-		{"answered", answered(nonce), "by its chip (cloning excluded)", ""},
+		{"not challenged", in.Chip, "visually", ""},
+		{"without any proof", issuePassive(t, own, page.lines, holder), "by its chip (cloning not excluded)", ""},
+		{"answered", answered(nonce), "by its chip (cloning excluded by active authentication)", ""},
 		{"answered another nonce", answered([]byte("replayed")), "visually", "chip.copy"},
 		{"changed", changed, "visually", "chip.invalid"},
 		{"without DG2", partial, "visually", "chip.invalid"},
@@ -102,7 +111,7 @@ func TestChipsThatProveNothing(t *testing.T) {
 		{"unknown", issue(t, newIssuer(t, testissuer.Options{Seed: "unknown"}), page.lines, chipPortrait(t, "biden")), "visually", ""},
 		{"another person's portrait", issue(t, own, page.lines, chipPortrait(t, "biden")), "visually", "chip.other_person"},
 		{"no face", issue(t, own, page.lines, jpeg(t, picture.New(240, 320))), "visually", ""},
-		{"the selfie is its portrait", issue(t, own, page.lines, chipPortrait(t, "obama2")), "by its chip", "selfie.document"},
+		{"the selfie is its portrait", issuePassive(t, own, page.lines, chipPortrait(t, "obama2")), "by its chip", "selfie.document"},
 	} {
 		in.Chip = c.chip
 		m, err := v.Repeat(t.Context(), in, first.Repetition())
@@ -124,6 +133,13 @@ func TestChipsThatProveNothing(t *testing.T) {
 		}
 	}
 
+	in.Chip = issue(t, own, page.lines, holder)
+	unfinalised, err := v.WithPolicy(&ruleset.Policy{Rules: rules(t), TakesUnprovenChips: true}).Repeat(t.Context(), in, first.Repetition())
+	require.NoError(t, err)
+	before, err := unfinalised.Decide(t.Context(), nil)
+	require.NoError(t, err)
+	assert.Equal(t, measurement.ChipCheck, before.Assurance.Document, "the assurance of a missing proof before the upgrade is finalised")
+
 	in.Chip, in.CloneSuspected = issue(t, newIssuer(t, testissuer.Options{Seed: "unknown"}), page.lines, holder), true
 	m, err := v.Repeat(t.Context(), in, first.Repetition())
 	if err != nil {
@@ -139,7 +155,7 @@ func TestChipAndPicture(t *testing.T) {
 	issuer, page, holder := newIssuer(t, testissuer.Options{}), passport(t), chipPortrait(t, "obama")
 	strict := measurement.New(enginetest.Cached(t), rules(t), clock(today))
 	v := strict.WithSpecimenWaiver()
-	in := measurement.Evidence{Document: page.jpeg, Selfie: photo(t, "obama2"), Chip: issue(t, issuer, page.lines, holder)}
+	in := measurement.Evidence{Document: page.jpeg, Selfie: photo(t, "obama2"), Chip: issuePassive(t, issuer, page.lines, holder)}
 
 	if r := verified(t, strict.WithTrust(measurement.Trust{CSCAs: issuer.Anchors()}), in); r.Chip.Status != chip.UnknownCSCA || r.Assurance.Waived != nil {
 		t.Errorf("the test CSCA was imported: %+v, %s", r.Chip, r.Assurance)

@@ -233,6 +233,7 @@ func (d *documents) policy(models *pack.Calibration) *Policy {
 	if d.HasSafeDefaults {
 		p.Presence = s.Presence.OnlyChallenges()
 	}
+	p.TakesUnprovenChips = !d.HasSafeDefaults
 	p.ConnectorScopes = map[string]ruleset.ConnectorScope{}
 	for _, c := range s.Connectors {
 		p.ConnectorScopes[c.Name] = c.Scope()

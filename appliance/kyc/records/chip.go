@@ -17,6 +17,12 @@ const ChipMediaType = "application/zip"
 
 const chipFileSuffix = ".bin"
 
+// What a node has seen in its own reading has a folder of its own, which no upload can name, and which chip.ReadDir ignores.
+const (
+	proofFile        = "reading/proof"
+	cardSecurityFile = "reading/CardSecurity.bin"
+)
+
 // PackChip returns the files of a chip as one ZIP archive, which unpacks to a directory that chip.ReadDir reads.
 // The same files always give the same bytes, so that a repeated upload is recognised.
 func PackChip(f *chip.Files) ([]byte, error) {
@@ -26,6 +32,12 @@ func PackChip(f *chip.Files) ([]byte, error) {
 	}
 	if len(f.Response) > 0 {
 		all[chip.ResponseFile] = f.Response
+	}
+	if f.Proof != "" {
+		all[proofFile] = []byte(f.Proof)
+	}
+	if len(f.CardSecurity) > 0 {
+		all[cardSecurityFile] = f.CardSecurity
 	}
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)
@@ -60,9 +72,14 @@ func UnpackChip(archive []byte) (*chip.Files, error) {
 		if err != nil {
 			return nil, damaged.WithCause(err)
 		}
-		if f.Name == chip.ResponseFile {
+		switch f.Name {
+		case chip.ResponseFile:
 			out.Response = data
-		} else {
+		case proofFile:
+			out.Proof = chip.Proof(data)
+		case cardSecurityFile:
+			out.CardSecurity = data
+		default:
 			out.Data[strings.TrimSuffix(f.Name, chipFileSuffix)] = data
 		}
 	}

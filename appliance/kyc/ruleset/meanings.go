@@ -45,7 +45,7 @@ func Meanings() map[string]string {
 
 		Chip:          "The chip proves the document, so the decision has the assurance “chip”",
 		ChipAuthentic: "The issuer signed the chip's data (passive authentication); unavailable if its CSCA is unknown",
-		ChipOriginal:  "The chip is not a copy (active authentication); unavailable if the chip does not offer that, or its response is missing",
+		ChipOriginal:  "The chip is not a copy (chip authentication, PACE-CAM or active authentication); unavailable if it has no such proof, or gave none",
 		ChipData:      "The chip's data agrees with the pictured MRZ",
 		ChipPortrait:  "The chip's portrait shows the person of the printed one",
 		ChipRequired:  "A chip was verified, if the tenant requires one for this document",

@@ -29,6 +29,9 @@ type Policy struct {
 	ConnectorScopes map[string]ConnectorScope
 	// Proofs holds what may prove a document besides its MRZ and print.
 	Proofs Proofs
+	// TakesUnprovenChips means that files count as the chip even if the proof that they announce is missing, as in a cluster whose
+	// upgrade is not finalised.
+	TakesUnprovenChips bool
 	Admission
 	Presence MinimumPresence
 }

@@ -227,7 +227,7 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 func describeGap(s *engine.Signal) string {
 	text := "the proof is incomplete, because the check “" + Label(s.Name) + "” did not pass"
 	if s.Name == ChipOriginal {
-		text = "a chip replaces the print only if it has answered the nonce"
+		text = "a chip replaces the print only if it has proven that it is no copy"
 	}
 	if s.Status == engine.Unavailable && s.Note != "" {
 		text += ": " + s.Note

@@ -83,7 +83,7 @@ const (
 const (
 	Chip          = "document.chip"           // the decision has the assurance "chip"
 	ChipAuthentic = "document.chip.authentic" // passive authentication; unavailable for an unknown CSCA
-	ChipOriginal  = "document.chip.original"  // active authentication
+	ChipOriginal  = "document.chip.original"  // the chip has proven that it is no copy
 	ChipData      = "document.chip.data"      // DG1 agrees with the pictured MRZ
 	ChipPortrait  = "document.chip.portrait"  // DG2 shows the person of the printed portrait
 	ChipRequired  = "document.chip.required"

@@ -80,6 +80,9 @@ func (p *Pipeline) auditEvents(v *verification, u *keys.Subject, came string, re
 	if excluded := r.Assurance.CloningExcluded; excluded != nil {
 		made.Facts["cloning_excluded"] = strconv.FormatBool(*excluded)
 	}
+	if proof := r.Assurance.ChipProof; proof != "" {
+		made.Facts["chip_proof"] = proof
+	}
 	if len(r.Assurance.Waived) > 0 {
 		made.Facts["waived"] = strings.Join(r.Assurance.Waived, " ")
 	}

@@ -13,10 +13,12 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/client/relay"
 	"gatehouse/appliance/kyc/capture/liveness"
 )
 
@@ -149,6 +151,28 @@ func TestChipFromAnApp(t *testing.T) {
 	if a := l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil); a.Text(t, "chip.id") == "" {
 		t.Errorf("the session has no chip: %s", a.Body)
 	}
+}
+
+func TestAppRelaysAChip(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	l := newLinkFrom(t, n, n.Tenant(t).Key(t, access.Operator))
+	app := l.consentInApp(t)
+	card := &appliancetest.Card{Files: appliancetest.Chip(t)}
+	read := func(token string) error {
+		require.NoError(t, card.Reset(t.Context()))
+		conn, err := relay.Dial(t.Context(), n.GoClient(t, n.Appliance().CaptureAddress(), token), "capture", "session", l.session, "chip", "relay")
+		if err != nil {
+			return err
+		}
+		return relay.Serve(t.Context(), conn, card, relay.Options{})
+	}
+	assert.ErrorContains(t, read(l.branch.Key), "404", "with another credential")
+	assert.ErrorContains(t, read(app.Token), "no picture with a readable MRZ", "before the picture")
+
+	app.Do(t, "PUT", l.path()+"/evidence/document_front", jpegBody(appliancetest.Evidence(t).Document)).Want(t, 200)
+	require.NoError(t, read(app.Token))
+	assert.NotEmpty(t, l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil).Text(t, "chip.id"), "the session's chip")
 }
 
 func TestTokenIsForOneSession(t *testing.T) {

@@ -99,6 +99,15 @@ paths:
                 chip: {type: array, items: {type: string, format: binary}, description: EF.SOD and the data groups}
                 chip_response: {type: string, format: binary, description: The chip's answer to `chip_nonce`}
       responses: *state
+  /capture/session/{session}/chip/relay:
+    parameters: *session
+    get:
+      operationId: relayChip
+      summary: Let the node read the document's chip
+      description: A WebSocket with the chip relay protocol, which the manual specifies. It needs the bearer token.
+      responses:
+        "101": {description: The reading begins}
+        default: {$ref: "#/components/responses/Error"}
   /capture/session/{session}/skip/document_back:
     parameters: *session
     post: {operationId: skipBack, summary: Skip or remove the back, responses: *state}

@@ -107,12 +107,7 @@ const retryAfter = 2 * time.Second
 func (v *visit) refuse(err error) {
 	p := v.ToProblem(err)
 	r := refusalOf(err, p)
-	if errors.Is(err, disk.ErrSync) || errors.Is(err, blob.ErrSync) {
-		v.Fatal(err)
-	}
-	if r.status >= http.StatusInternalServerError && err != r && !errors.Is(err, context.Canceled) {
-		v.Log.Error("a request failed", "request", v.id, "route", v.route, "error", err)
-	}
+	v.report(err, r)
 	if d, ok := errors.AsType[*tickets.Denial](err); ok && d.Tenant != "" {
 		v.welcome(cmp.Or(v.r.PathValue("session"), tickets.SessionOf(v.r.PathValue("ticket"))), d.Visitor)
 	}
@@ -134,6 +129,16 @@ func (v *visit) refuse(err error) {
 	if err != nil {
 		v.Log.Error("a page could not be written", "request", v.id, "error", err)
 		v.send(r.status, "text/plain; charset=utf-8", []byte(r.Message))
+	}
+}
+
+// report logs an error that is the node's fault, and stops a node whose disk has failed.
+func (v *visit) report(err error, r *refusal) {
+	if errors.Is(err, disk.ErrSync) || errors.Is(err, blob.ErrSync) {
+		v.Fatal(err)
+	}
+	if r.status >= http.StatusInternalServerError && err != r && !errors.Is(err, context.Canceled) {
+		v.Log.Error("a request failed", "request", v.id, "route", v.route, "error", err)
 	}
 }
 

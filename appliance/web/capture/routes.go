@@ -39,6 +39,7 @@ func routes() []route {
 		{"PUT " + session + "/evidence/{slot}", room, (*visit).putPicture},
 		{"POST " + session + "/preview", room, (*visit).preview},
 		{"PUT " + session + "/chip", room, (*visit).putChip},
+		{"GET " + session + "/chip/relay", room, (*visit).relayChip},
 		{"POST " + session + "/skip/document_back", token, (*visit).skipBack},
 		{"GET " + wallet, services, (*visit).sendWalletRequest},
 		{"POST " + wallet, services, (*visit).takeWalletResponse},

@@ -272,7 +272,7 @@ func TestUploadWithChip(t *testing.T) {
 		require.NoError(t, w.Close())
 		return &appliancetest.Body{Kind: w.FormDataContentType(), Bytes: b.Bytes()}
 	}
-	files := appliancetest.Chip(t).Data
+	files := appliancetest.PassiveChip(t).Data
 	p.upload(t, "POST", newVerification, send(map[string][]byte{"DG1": files["DG1"]})).want(t, 400).has(t, `id="error-chip[]"`)
 	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
 	files["AA"] = []byte("the response to another nonce")

@@ -29,6 +29,7 @@ type Server struct {
 	listener net.Listener
 	server   *http.Server
 	proxies  []netip.Prefix
+	upgrades upgrades
 }
 
 // Listen binds the address. A node calls it before the slow parts of startup, so that a port in use is
@@ -43,6 +44,7 @@ func Listen(address string) (*Server, error) {
 
 // Prepare sets the server's handler, TLS configuration and log. It must be called before Serve.
 func (s *Server) Prepare(handler http.Handler, config *tls.Config, log *slog.Logger) {
+	handler = s.upgrades.track(handler)
 	s.server = &http.Server{Handler: closeAfterAmbiguousBody(handler), TLSConfig: config, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 		HTTP2: &http.HTTP2Config{MaxReceiveBufferPerConnection: connectionBuffer, MaxReceiveBufferPerStream: streamBuffer, WriteByteTimeout: writeStall}}
@@ -76,15 +78,18 @@ func (s *Server) Serve() error {
 
 // Shutdown stops the server after the requests in progress have finished.
 func (s *Server) Shutdown(ctx context.Context, log *slog.Logger) {
+	s.upgrades.stop()
 	if err := s.server.Shutdown(ctx); err != nil {
 		log.Warn("requests were interrupted", "error", err)
 		s.server.Close()
 	}
+	s.upgrades.wait(ctx)
 }
 
 // Close closes the listener and all connections at once.
 func (s *Server) Close() error {
 	if s.server != nil {
+		s.upgrades.stop()
 		return errors.Join(s.server.Close(), ignoreClosed(s.listener.Close()))
 	}
 	return s.listener.Close()

@@ -8,9 +8,11 @@ import (
 	"mime/multipart"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/api/chiprelay"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/appliance/web/relayconn"
 	"gatehouse/engine/chip"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -102,6 +104,19 @@ func (f *chipForm) readAll(parts *formReader) error {
 			return err
 		}
 	}
+}
+
+// relayChip reads a document's chip through the caller.
+func (s *Server) relayChip(r *request, id string) error {
+	err := relayconn.ReadChip(r.w, r.Request, s.Sessions, r.who, id, nil)
+	failure, isTold := errors.AsType[*chiprelay.Failure](err)
+	if !isTold {
+		return err
+	}
+	if failure.Cause != nil {
+		s.report(r.who, failure.Cause)
+	}
+	return nil
 }
 
 // getChip sends a session's chip data as a ZIP archive.

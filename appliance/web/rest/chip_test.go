@@ -159,8 +159,8 @@ func TestChipInOneCall(t *testing.T) {
 		t.Errorf("half a chip was judged: %s", all.Body)
 	}
 	a := verify(appliancetest.ChipParts(files)...).Want(t, 200)
-	assert.Equal(t, "chip", a.Text(t, "decision.assurance.document"), "decision.assurance.document")
-	assert.Equal(t, "false", a.Text(t, "decision.assurance.cloning_excluded"), "decision.assurance.cloning_excluded")
+	assert.Equal(t, "visual", a.Text(t, "decision.assurance.document"), "the assurance without the proof that the files announce")
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
 	again := verify(appliancetest.ChipParts(files)...).Want(t, 200)
 	assert.Equal(t, a.Text(t, "chip.id"), again.Text(t, "chip.id"), "chip.id: %s", again.Body)
 	verify().Refused(t, "idempotency-key-reused")

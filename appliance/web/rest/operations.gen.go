@@ -1209,6 +1209,12 @@ func (o operations) GetChip(w http.ResponseWriter, req *http.Request, session st
 	})
 }
 
+func (o operations) RelayChip(w http.ResponseWriter, req *http.Request, session string) {
+	o.s.serve(w, req, 101, nil, func(r *request) error {
+		return o.s.relayChip(r, session)
+	})
+}
+
 func (o operations) GetPresentation(w http.ResponseWriter, req *http.Request, session string, params api.GetPresentationParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		if err := checkPurpose(&params.Purpose); err != nil {

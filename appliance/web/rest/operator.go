@@ -38,7 +38,7 @@ func operatorFields() map[string]string {
 		"Signal":           "name value unit threshold status fmr model ms note",
 		"Model":            "name sha256",
 		"Location":         "node zone site country",
-		"Assurance":        "document proof statement cloning_excluded presence vouched_by waived",
+		"Assurance":        "document proof statement cloning_excluded chip_proof presence vouched_by waived",
 		"ProofStatement":   "identity validity binding",
 		"Review":           "outcome reason decided_at decided_by votes",
 		"CaseStep":         "action by at outcome reason location",

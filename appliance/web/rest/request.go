@@ -168,17 +168,22 @@ func (s *Server) RunHandler(r *http.Request, do func(access.Caller) error, refus
 		err = do(c)
 	}
 	if err != nil {
-		p := ToProblem(err)
-		if errors.Is(err, disk.ErrSync) || errors.Is(err, blob.ErrSync) {
-			s.Fatal(err)
-		}
-		if p.Kind.Status() >= 500 && !errors.Is(err, context.Canceled) { // a disconnected client is not a server error
-			s.Log.Error("a request failed", "request", c.Request, "route", c.Route, "error", err)
-		}
-		if p.Kind == problem.Forbidden {
-			s.denied(c)
-		}
+		s.report(c, err)
 		refuse(c, err)
+	}
+}
+
+// report logs an error that is the node's fault or a denial, and stops a node whose disk has failed.
+func (s *Server) report(c access.Caller, err error) {
+	p := ToProblem(err)
+	if errors.Is(err, disk.ErrSync) || errors.Is(err, blob.ErrSync) {
+		s.Fatal(err)
+	}
+	if p.Kind.Status() >= 500 && !errors.Is(err, context.Canceled) { // a disconnected client is not a server error
+		s.Log.Error("a request failed", "request", c.Request, "route", c.Route, "error", err)
+	}
+	if p.Kind == problem.Forbidden {
+		s.denied(c)
 	}
 }
 

@@ -488,6 +488,9 @@ type ServerInterface interface {
 	// PutChip Upload the data of the document's chip
 	// (PUT /v1/sessions/{session}/chip)
 	PutChip(w http.ResponseWriter, r *http.Request, session SessionID)
+	// RelayChip Let the node read the document's chip
+	// (GET /v1/sessions/{session}/chip/relay)
+	RelayChip(w http.ResponseWriter, r *http.Request, session SessionID)
 	// RecordConsent Record the consent of a session that was created without one
 	// (POST /v1/sessions/{session}/consent)
 	RecordConsent(w http.ResponseWriter, r *http.Request, session SessionID, params RecordConsentParams)
@@ -6705,6 +6708,32 @@ func (siw *ServerInterfaceWrapper) PutChip(w http.ResponseWriter, r *http.Reques
 	handler.ServeHTTP(w, r)
 }
 
+// RelayChip operation middleware
+func (siw *ServerInterfaceWrapper) RelayChip(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RelayChip(w, r, session)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // RecordConsent operation middleware
 func (siw *ServerInterfaceWrapper) RecordConsent(w http.ResponseWriter, r *http.Request) {
 
@@ -10015,6 +10044,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/capture-link", wrapper.IssueCaptureLink)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/chip", wrapper.GetChip)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/sessions/{session}/chip", wrapper.PutChip)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/chip/relay", wrapper.RelayChip)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/consent", wrapper.RecordConsent)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/detachment", wrapper.DetachSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/events", wrapper.StreamSession)

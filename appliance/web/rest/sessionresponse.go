@@ -139,6 +139,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
 	out.Assurance.Proof, out.Assurance.Waived = opt.Of(d.Assurance.Proof), opt.Slice(d.Assurance.Waived)
 	out.Assurance.VouchedBy = opt.Of(d.Assurance.VouchedBy)
+	out.Assurance.ChipProof = opt.Of(d.Assurance.ChipProof)
 	if says := d.Assurance.Statement; says != nil {
 		out.Assurance.Statement = &api.ProofStatement{Identity: says.Identity, Validity: says.Validity, Binding: says.Binding}
 	}

@@ -12,6 +12,8 @@ import (
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/chip"
+	"gatehouse/engine/chip/simulated"
+	"gatehouse/engine/chip/terminal"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -54,7 +56,8 @@ func (e *evaluation) chips(ctx context.Context) error {
 		Head:  []string{"chip", "n", "accepted", "asked again", "reviewed", "rejected", "finding"},
 		Note: `Whole verifications by the default rules, with the specimen check waived. Documents are drawn (TD3, TD1 and TD2; half of them
 photographed by a simulated camera) for people of the Face Research Lab London Set, whose neutral picture is printed and in DG2, and whose
-smiling one is the selfie. The chips come from the project's own test issuer. The changed byte is a random one of each file in turn.`,
+smiling one is the selfie. The chips come from the project's own test issuer, are simulated, and are read as a node reads them. They
+have active authentication, chip authentication or PACE-CAM, in turn. The changed byte is a random one of each file in turn.`,
 	}
 	people, err := e.london()
 	if err != nil {
@@ -69,8 +72,11 @@ smiling one is the selfie. The chips come from the project's own test issuer. Th
 		name, label              string
 		issuer                   *testissuer.Issuer
 		genuine, changed, others bool
+		cloned, uploaded         bool
 	}{
 		{name: "chip", label: "genuine", issuer: is.trusted, genuine: true},
+		{name: "chip-clone", label: "a clone with another key", issuer: is.trusted, cloned: true},
+		{name: "chip-files", label: "uploaded files without the proof", issuer: is.trusted, uploaded: true},
 		{name: "chip-changed", label: "one changed byte", issuer: is.trusted, changed: true},
 		{name: "chip-unknown", label: "unknown signer", issuer: is.unknown},
 		{name: "chip-revoked", label: "revoked signer", issuer: is.revoked},
@@ -83,7 +89,11 @@ smiling one is the selfie. The chips come from the project's own test issuer. Th
 					return s, err
 				}
 			}
-			if s, err = c.submitWithChip(k.issuer, portrait); err == nil && k.changed {
+			s, err = c.submitWithChip(k.issuer, portrait, chipProtocols(c.number))
+			if err == nil && !k.uploaded {
+				err = readChip(ctx, &s, simulated.Options{Issuer: k.issuer, Clone: k.cloned})
+			}
+			if err == nil && k.changed {
 				s.about += ": " + changeByte(s.Chip, c.number)
 			}
 			return s, err
@@ -107,7 +117,7 @@ smiling one is the selfie. The chips come from the project's own test issuer. Th
 func provenByChip(r *measurement.Result) bool { return r.Assurance.Document == measurement.ChipCheck }
 
 // submitWithChip submits the genuine document with a chip that has its MRZ and a portrait.
-func (c *customer) submitWithChip(issuer *testissuer.Issuer, portrait *picture.Picture) (sample, error) {
+func (c *customer) submitWithChip(issuer *testissuer.Issuer, portrait *picture.Picture, d testissuer.Document) (sample, error) {
 	drawn, err := specimen.Draw(c.document)
 	if err != nil {
 		return sample{}, err
@@ -121,9 +131,29 @@ func (c *customer) submitWithChip(issuer *testissuer.Issuer, portrait *picture.P
 	if err != nil {
 		return s, err
 	}
-	files, err := issuer.Issue(testissuer.Document{MRZ: drawn.Lines, Portrait: jpeg})
+	d.MRZ = drawn.Lines
+	d.Portrait = jpeg
+	files, err := issuer.Issue(d)
 	s.Chip = &files
 	return s, err
+}
+
+// chipProtocols gives each proof against copies to every third chip.
+func chipProtocols(number uint64) testissuer.Document {
+	all := []testissuer.Document{{PACE: true}, {PACE: true, Passive: true, ChipAuthentication: true}, {PACE: true, Passive: true, CAM: true}}
+	return all[number%uint64(len(all))]
+}
+
+// readChip replaces a sample's files by what a terminal reads from a chip that holds them.
+func readChip(ctx context.Context, s *sample, o simulated.Options) error {
+	o.CAN = "123456"
+	card, err := simulated.New(*s.Chip, o)
+	if err != nil {
+		return err
+	}
+	s.Nonce = []byte("8 bytes!")
+	*s.Chip, err = terminal.Read(ctx, card, terminal.Options{Access: terminal.Access{CAN: o.CAN}, Nonce: s.Nonce})
+	return err
 }
 
 // changeByte changes a random byte of each of the chip's files in turn, and says which.

@@ -130,7 +130,7 @@ func (p *provers) present(ctx context.Context, by, way string, c *customer, othe
 // presentChip presents a document whose printed names cannot be read, with a chip that has answered the nonce.
 func presentChip(c *customer, by *testissuer.Issuer, portrait *picture.Picture, changed bool) (sample, error) {
 	c.document.Alter = func(f *mrz.Fields) { f.Surname, f.GivenNames = "", "" }
-	s, err := c.submitWithChip(by, portrait)
+	s, err := c.submitWithChip(by, portrait, testissuer.Document{})
 	if err != nil {
 		return s, err
 	}

@@ -97,7 +97,7 @@ func (m *message) goType() string {
 func (e *endpoint) success() (status, goType string) {
 	for _, code := range slices.Sorted(maps.Keys(e.Responses)) {
 		switch response := e.Responses[code]; {
-		case code[0] != '2':
+		case code[0] != '2' && code != "101": // a WebSocket begins with 101
 		case status == "":
 			status, goType = code, response.goType()
 		case response.goType() != goType:

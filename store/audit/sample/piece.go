@@ -90,6 +90,8 @@ type Result struct {
 		Document string `json:"document"`
 		Presence string `json:"presence"`
 		Proof    string `json:"proof"`
+		// ChipProof says how a chip has shown that it is no copy.
+		ChipProof string `json:"chip_proof"`
 	} `json:"assurance"`
 	Evidence []string `json:"evidence"`
 	Document struct {

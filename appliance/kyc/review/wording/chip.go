@@ -46,8 +46,9 @@ func Chip(c *measurement.ChipReport) (all []Fact) {
 	}
 	add("Revocation", map[bool]string{true: "Not revoked", false: "Not checked: no CRL"}[c.CRLChecked])
 	add("Cloning", lookup([]Label{{string(chip.CloneExcluded), "Excluded"}, {string(chip.CloneSuspected), "Suspected: wrong response"},
-		{string(chip.CloneNotChecked), "Not excluded: no response was checked"}, {string(chip.CloneNotSupported), "Not excluded: no active authentication"}},
+		{string(chip.CloneNotChecked), "Not excluded: the chip's proof is missing"}, {string(chip.CloneNotSupported), "Not excluded: the chip has no proof"}},
 		string(c.Clone)))
+	add("Proof", Capitalise(measurement.ChipProofName(c.Proof)))
 	add("Selfie compared with", map[bool]string{true: "The chip's portrait", false: "The printed portrait"}[c.Matched])
 	add("MRZ in the chip", strings.Join(c.MRZ, "\n"))
 	return all

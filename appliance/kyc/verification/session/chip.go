@@ -46,9 +46,8 @@ func ChipProblem(err error) error {
 // CheckChip returns an error if no session of the caller would accept the chip data. It checks their structure and
 // leaves the signatures to the verification, whose findings the sender must not learn.
 func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
-	if c.Test == state.SpecimenTenant {
-		return problem.New(problem.NotASpecimen, "a test tenant simulates its decisions from pictures and accepts no chip data").WithField(state.SlotChip).
-			WithAdvice("try a specimen chip in a real tenant, on a node that accepts specimens")
+	if err := checkTakesChips(c); err != nil {
+		return err
 	}
 	if isBiometricGroup(f.Response) {
 		return ChipProblem(chip.ErrBiometric)
@@ -61,6 +60,15 @@ func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
 			WithAdvice("send DG15 too, or leave the response out")
 	}
 	return nil
+}
+
+// checkTakesChips refuses a test tenant, which must never hold a real person's data.
+func checkTakesChips(c access.Caller) error {
+	if c.Test != state.SpecimenTenant {
+		return nil
+	}
+	return problem.New(problem.NotASpecimen, "a test tenant simulates its decisions from pictures and accepts no chip data").WithField(state.SlotChip).
+		WithAdvice("try a specimen chip in a real tenant, on a node that accepts specimens")
 }
 
 // isBiometricGroup reports whether a response is DG3 or DG4. The tag alone does not tell, because a signature may begin

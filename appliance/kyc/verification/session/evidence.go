@@ -44,14 +44,22 @@ type content struct {
 	most  int64  // size limit in bytes
 }
 
+// checkTakesSlot refuses a slot that a session of this kind, or with a wallet's credential, does not have.
+func checkTakesSlot(row *command.Session, slot string) error {
+	if err := CheckSlot(row.Kind, slot); err != nil {
+		return err
+	}
+	if !state.TakesSlot(row, slot) {
+		return problem.New(problem.BadValue, "the customer has presented a wallet's credential, so the session takes no %s", slot).
+			WithField(slot).WithAdvice("begin a new session for pictures")
+	}
+	return nil
+}
+
 // openUpload checks what can be known of an upload before it is stored.
 func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (*content, error) {
-	if err := CheckSlot(row.Kind, up.Slot); err != nil {
+	if err := checkTakesSlot(row, up.Slot); err != nil {
 		return nil, err
-	}
-	if !state.TakesSlot(row, up.Slot) {
-		return nil, problem.New(problem.BadValue, "the customer has presented a wallet's credential, so the session takes no %s", up.Slot).
-			WithField(up.Slot).WithAdvice("begin a new session for pictures")
 	}
 	if state.LookupSlot(up.Slot).Kind == state.ChipSlot {
 		return s.packChip(c, row, cmp.Or(up.Chip, &chip.Files{}))

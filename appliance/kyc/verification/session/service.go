@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
@@ -75,13 +77,15 @@ type Service struct {
 	failedAt  map[string]time.Time // by overdue session; only CheckExpiring uses it
 
 	precheckTimeout time.Duration
+	readings        runningReadings
+	mrzReaders      *semaphore.Weighted
 }
 
 // New returns a service.
 func New(c Config) *Service {
 	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
 		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust,
-		peers: c.Peers, precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout)}
+		peers: c.Peers, precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout), mrzReaders: semaphore.NewWeighted(maxMRZReaders)}
 }
 
 // NewIdempotency returns the idempotency record for a request, or nil if it has no key.

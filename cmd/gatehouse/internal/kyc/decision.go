@@ -122,6 +122,7 @@ func describeDecision(w *cli.Text, s *api.Session) {
 				Document:        a.Document,
 				Proof:           cli.ValueOr(a.Proof, ""),
 				CloningExcluded: a.CloningExcluded,
+				ChipProof:       cli.ValueOr(a.ChipProof, ""),
 				Presence:        a.Presence,
 				VouchedBy:       cli.ValueOr(a.VouchedBy, ""),
 				Waived:          cli.ValueOr(a.Waived, nil),

@@ -95,7 +95,7 @@ submitted and returned for a retake.
 
 For the slot chip, FILE is a directory with EF.SOD and the data groups of the document's
 chip. Its file ` + chip.ResponseFile + `, if there is one, must be the chip's response to the chip nonce
-that 'session create' printed. A specimen chip answers the nonce by itself.
+that 'session create' printed. A specimen's chip is simulated, and the node reads it.
 
 Exits with 3 if the evidence or the slot is refused, or if a selfie must be retaken.
 
@@ -150,9 +150,9 @@ was sent, upload the other side to the slot document_back.
 
 ` + kindManual + `
 
---chip adds the files of the document's chip. A real chip cannot have answered the nonce
-of a new session, so its recorded response is left out and cloning is not excluded; for
-that, use 'session create' and 'session put'. A specimen chip answers the nonce by itself.
+--chip adds the files of the document's chip. Saved files cannot prove that the chip is no
+copy, so they count only if it has no such proof; otherwise let the node read the chip.
+A specimen's chip is simulated, and the node reads it.
 
 ` + local.ExpectedManual + `
 
@@ -264,20 +264,20 @@ func (o *sessionOptions) runVerify(ctx context.Context, c *cli.Call, args []stri
 		}
 		v.Chip = read.reading()
 	}
-	if read.specimen == nil && len(read.files.Response) > 0 {
+	if !read.isSpecimen && len(read.files.Response) > 0 {
 		fmt.Fprintf(c.Err, "gatehouse: %s is left out, because it cannot answer the nonce of a new session\n", chip.ResponseFile)
 	}
 	var done *api.Session
 	err = cli.CallAndPrint(c, func(n *client.Client) (_ *api.Session, err error) {
-		if read.specimen != nil {
+		if read.isSpecimen {
 			done, err = read.verifyInSteps(ctx, n, c.Key, o.wait, o.until, v)
 		} else {
 			done, err = n.VerifyUntil(ctx, c.Key, o.wait, o.until, v)
 		}
 		return done, err
 	}, describeSession)
-	if err == nil && read.hasAnswered {
-		c.Warn("this is a specimen chip, so the command answered the nonce in its place; saved files of a real chip cannot answer")
+	if err == nil && read.isSpecimen {
+		c.Warn(simulatedNote)
 	}
 	if err != nil {
 		return err

@@ -2,27 +2,31 @@ package kyc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/api/chiprelay"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/client/relay"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/engine/chip"
+	"gatehouse/engine/chip/simulated"
 	"gatehouse/engine/chip/testissuer"
 )
 
 // chipDir is a directory with the files of a document's chip.
 type chipDir struct {
 	files chip.Files
-	// specimen is the issuer of a specimen chip, which answers any nonce in the chip's place. It is nil for a real chip.
-	specimen *testissuer.Issuer
-	// hasAnswered means that put has answered a nonce in the specimen's place.
-	hasAnswered bool
+	// isSpecimen means that the chip can be simulated, because its keys are public.
+	isSpecimen bool
 }
+
+const simulatedNote = "this is a specimen, so the command simulated its chip, and the node read that; saved files of a real chip cannot be read"
 
 func readChipDir(dir string) (*chipDir, error) {
 	files, err := local.ReadChipDir(dir)
@@ -33,11 +37,9 @@ func readChipDir(dir string) (*chipDir, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &chipDir{files: files}
-	if r := chip.Verify(files, issuer.Anchors(), nil); r.Status == chip.Authentic && r.ListsDG15 && files.Data[chip.DG15] != nil {
-		d.specimen = issuer
-	}
-	return d, nil
+	r := chip.Verify(files, issuer.Anchors(), nil)
+	isWhole := r.ListsDG15 && files.Data[chip.DG15] != nil
+	return &chipDir{files: files, isSpecimen: r.Status == chip.Authentic && isWhole}, nil
 }
 
 // reading returns the files without a response.
@@ -49,23 +51,49 @@ func (d *chipDir) reading() *client.Chip {
 	return out
 }
 
-// put uploads the files with the response to the session's nonce: a specimen's own, or else the one in the directory.
-func (d *chipDir) put(ctx context.Context, n *client.Client, s *api.Session) (*api.Chip, error) {
-	nonce, err := client.ChipNonce(s)
+// specimenCAN opens a simulated chip while the session has no picture of its document.
+const specimenCAN = "123456"
+
+// specimenCard is a specimen's chip on a reader.
+type specimenCard struct {
+	files chip.Files
+	chip  *simulated.Chip
+}
+
+func (c *specimenCard) Reset(context.Context) (err error) {
+	c.chip, err = simulated.New(c.files, simulated.Options{CAN: specimenCAN})
+	return err
+}
+
+func (c *specimenCard) Transmit(_ context.Context, command []byte) ([]byte, error) {
+	return c.chip.Transmit(command), nil
+}
+
+// put has the node read a specimen's chip. It uploads the files of any other, with their response.
+func (d *chipDir) put(ctx context.Context, n *client.Client, session string) (*api.Chip, error) {
+	if !d.isSpecimen {
+		reading := d.reading()
+		reading.Response = d.files.Response
+		return n.PutChip(ctx, session, reading)
+	}
+
+	card, options := &specimenCard{files: d.files}, relay.Options{MaxAnswer: chiprelay.ExtendedAnswer}
+	err := relay.Read(ctx, n, session, card, options)
+	if failure, ok := errors.AsType[*chiprelay.Failure](err); ok && (failure.Reason == chiprelay.NoAccessData || failure.Reason == chiprelay.WrongAccessData) {
+		options.CAN = specimenCAN
+		err = relay.Read(ctx, n, session, card, options)
+	}
 	if err != nil {
 		return nil, err
 	}
-	reading := d.reading()
-	switch {
-	case d.specimen == nil:
-		reading.Response = d.files.Response
-	case nonce != nil:
-		if reading.Response, err = d.specimen.Answer(d.files, nonce); err != nil {
-			return nil, err
-		}
-		d.hasAnswered = true
+	s, err := n.Session(ctx, session, 0)
+	if err != nil {
+		return nil, err
 	}
-	return n.PutChip(ctx, s.Id, reading)
+	if s.Chip == nil {
+		return nil, errors.New("the session no longer has the chip that was read; see 'gatehouse session get'")
+	}
+	return s.Chip, nil
 }
 
 func runSessionPutChip(ctx context.Context, c *cli.Call, session, dir string) error {
@@ -73,31 +101,17 @@ func runSessionPutChip(ctx context.Context, c *cli.Call, session, dir string) er
 	if err != nil {
 		return err
 	}
-	var note string
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.Chip, error) {
-		s, err := n.Session(ctx, session, 0)
-		if err != nil {
-			return nil, err
-		}
-		if d.specimen != nil && s.ChipNonce != nil {
-			note = d.describeAnswer()
-		}
-		return d.put(ctx, n, s)
-	}, func(e *api.Chip) string { return fmt.Sprintf("Evidence %s: %s\n%s", e.Id, describeChip(e), note) })
-}
-
-// describeAnswer says that the command has answered in a specimen's place, lest a test of a stale response mislead.
-func (d *chipDir) describeAnswer() string {
-	const answered = "This is a specimen chip, so a fresh response to the session's nonce was sent"
-	if len(d.files.Response) > 0 {
-		return answered + " instead of " + chip.ResponseFile + ".\n"
+	err = cli.CallAndPrint(c, func(n *client.Client) (*api.Chip, error) { return d.put(ctx, n, session) },
+		func(e *api.Chip) string { return fmt.Sprintf("Evidence %s: %s\n", e.Id, describeChip(e)) })
+	if err == nil && d.isSpecimen {
+		c.Warn(simulatedNote)
 	}
-	return answered + ".\n"
+	return err
 }
 
 func describeChip(e *api.Chip) string { return fmt.Sprintf("chip, %d bytes, try %d", e.Bytes, e.Tries) }
 
-// verifyInSteps verifies with a specimen chip, which needs the session's nonce before its data can be sent. Like the
+// verifyInSteps verifies with a specimen chip, which the node reads once it has the pictures. Like the
 // single call, it continues where an earlier run with the same key stopped.
 func (d *chipDir) verifyInSteps(ctx context.Context, n *client.Client, key string, wait time.Duration, until api.WaitUntil,
 	v client.Verification) (*api.Session, error) {
@@ -110,9 +124,6 @@ func (d *chipDir) verifyInSteps(ctx context.Context, n *client.Client, key strin
 	}
 	if s.Retakes != nil { // sending the refused pictures again would use up their tries
 		return s, nil
-	}
-	if _, err := d.put(ctx, n, s); err != nil {
-		return nil, err
 	}
 	retake := false
 	for _, p := range []struct {
@@ -127,6 +138,11 @@ func (d *chipDir) verifyInSteps(ctx context.Context, n *client.Client, key strin
 			return nil, err
 		}
 		retake = retake || e.Retake != nil
+	}
+	if s.Chip == nil {
+		if _, err := d.put(ctx, n, s.Id); err != nil {
+			return nil, err
+		}
 	}
 	if retake {
 		return n.Session(ctx, s.Id, 0)

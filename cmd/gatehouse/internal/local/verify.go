@@ -54,8 +54,9 @@ a picture can detect a good forgery.
 --chip names a directory with the files of the document's chip: EF.SOD, DG1 and DG2. If a
 CSCA in --trust certifies them and they agree with the pictured document, the selfie is
 compared with the chip's portrait and the assurance is "chip". With an unknown CSCA the
-document is checked visually. An altered chip leads to review. To exclude a cloned chip,
-add DG15, the --chip-nonce that you sent to the chip, and its --chip-response.
+document is checked visually. An altered chip leads to review. A chip that can prove
+that it is no copy counts only if it does: add DG14, DG15, the --chip-nonce that you sent
+to the chip, and its --chip-response. Only a node can check the other proofs.
 Either way, the pictured document must pass its own checks.
 
 ` + ExpectedManual + `
