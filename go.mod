@@ -119,3 +119,6 @@ require (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260128011058-8636f8732409 // indirect
 	gopkg.in/ini.v1 v1.67.3 // indirect
 )
+
+// gmrtd imports this module, which has no licence.
+replace github.com/osanderson/brainpool => ./engine/chip/curve/brainpool

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math/big"
 
-	"gatehouse/engine/chip/internal/curve"
+	"gatehouse/engine/chip/curve"
 )
 
 const (

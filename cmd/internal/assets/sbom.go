@@ -73,6 +73,9 @@ func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 		if m.Replace != nil {
 			m = m.Replace
 		}
+		if strings.HasPrefix(m.Path, "./") { // a folder of this repository
+			continue
+		}
 		list.Components = append(list.Components, component{Type: "library", Name: m.Path, Version: m.Version, PURL: "pkg:golang/" + m.Path + "@" + m.Version})
 	}
 	for _, a := range slices.Concat(pinned.Artefacts, pinned.Tools, pinned.Image) {

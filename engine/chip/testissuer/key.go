@@ -8,7 +8,7 @@ import (
 	"math/big"
 	"slices"
 
-	"gatehouse/engine/chip/internal/curve"
+	"gatehouse/engine/chip/curve"
 )
 
 // Algorithm is a signature scheme with its kind of key. Curves are written as explicit parameters.

@@ -1,6 +1,6 @@
 // Package curve holds the elliptic curves of travel documents. The standard library has no Brainpool curves,
 // and ProtonMail's go-crypto lacks the sizes 224 and 320, which chips may use. The arithmetic
-// does not take constant time, so it is for public values and public test keys only.
+// does not take constant time, so it is only for public values, public test keys, and the terminal's keys, which serve one key agreement each.
 package curve
 
 //lint:file-ignore SA1019 Only the deprecated methods of crypto/elliptic work on other curves than NIST's.

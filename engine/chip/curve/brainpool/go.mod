@@ -1,0 +1,3 @@
+module github.com/osanderson/brainpool
+
+go 1.26.0
