@@ -23,6 +23,8 @@ if [ "${2:-}" = full ]; then
 	command -v pdftotext >/dev/null || need poppler-utils # reads the PDF reports back
 	command -v softhsm2-util >/dev/null || need softhsm2  # a PKCS#11 token
 	[ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
+	[ -n "$(ls /usr/lib/*/libeac.so.3 2>/dev/null)" ] || need libeac3 # OpenPACE, for the independent chip
+	/usr/bin/python3 -c 'import cryptography' 2>/dev/null || need python3-cryptography
 fi
 case "$*" in
 'test full' | network | field | container) command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 ;; # networks of their own

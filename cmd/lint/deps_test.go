@@ -44,7 +44,8 @@ var mayImport = map[string][]string{
 		"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/document"},
 	"appliance/appliancetest": {"appliance", "engine", "store"}, // starts a node for tests
 
-	"engine/enginetest": {"engine", "store/testtier"},
+	"engine/enginetest":    {"engine", "store/testtier"},
+	"engine/chip/chiptest": {"engine", "store/testtier"},
 
 	"ui/browser/tabtest": {"ui", "store"},
 
@@ -66,7 +67,7 @@ var mayImport = map[string][]string{
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
 var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "engine/specimen/namecard",
-	"appliance/appliancetest",
+	"appliance/appliancetest", "engine/chip/chiptest",
 	"store/earlier", "store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest",
 	"ui/browser/tabtest", "appliance/base/egress/egresstest", "appliance/web/capture/journey", "appliance/kyc/kyctest/banktest"}
 

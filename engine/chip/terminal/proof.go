@@ -58,41 +58,45 @@ const (
 	oidECDH3DES = oidECDH + "1"
 )
 
-// authenticateChip runs chip authentication. Its proof is the chip's first protected answer under the new keys. A chip that
-// refuses to take part gives no proof, and the session is open afterwards.
+// authenticateChip runs chip authentication. A chip that refuses to take part gives no proof, and is open afterwards.
 func (s *session) authenticateChip(signed chip.SecurityInfos) (chip.Proof, error) {
-	infos, curve := chooseKey(signed)
-	if infos == nil {
-		return "", nil
-	}
-	for try := range tries(curve.Params().BitSize == 521, authenticationTries) {
-		if try > 0 {
+	forms, curve := chooseKey(signed)
+	var proof chip.Proof
+	for _, infos := range forms {
+		for range tries(curve.Params().BitSize == 521, authenticationTries) {
+			rekeyed, err := s.agreeOnKeys(infos)
+			isRefused := isRefusal(err) || errors.Is(err, errClosed)
+			switch {
+			case rekeyed && err == nil:
+				return chip.ChipAuthentication, nil
+			case rekeyed && errors.Is(err, errDamaged): // An honest chip with other keys says so; this one claims success.
+				return chip.ProofFailed, nil
+			case !isRefused:
+				return "", err
+			}
 			if err := s.open(); err != nil {
 				return "", err
 			}
-		}
-		var doc document.Document
-		doc.Mf.Lds1.Dg14 = &document.DG14{SecInfos: infos}
-		before := s.nfc.SM
-		err := s.run(nil, func(nfc *iso7816.NfcSession) error { return chipauth.NewChipAuth(nfc, &doc).DoChipAuth() })
-		switch rekeyed := s.nfc.SM != before; {
-		case err == nil && rekeyed && doc.ChipAuthStatus == document.CHIP_AUTH_STATUS_CA:
-			return chip.ChipAuthentication, nil
-		case !rekeyed && (isRefusal(err) || errors.Is(err, errClosed)):
-			return "", s.open()
-		case !rekeyed, errors.Is(err, ErrInterrupted) && !errors.Is(err, errClosed):
-			return "", err
-		case errors.Is(err, errDamaged): // A chip with other keys says so; this one claims success.
-			return chip.ProofFailed, nil
-		case !isRefusal(err) && !errors.Is(err, errClosed):
-			return "", err
+			if !rekeyed {
+				break
+			}
+			proof = chip.ProofFailed
 		}
 	}
-	return chip.ProofFailed, nil
+	return proof, nil
 }
 
-// chooseKey returns one key and its strongest cipher in the library's form, or nil if the library can use none.
-func chooseKey(signed chip.SecurityInfos) (*document.SecurityInfos, elliptic.Curve) {
+// agreeOnKeys reports whether the chip took the terminal's key. The proof is its first protected answer under the new keys.
+func (s *session) agreeOnKeys(infos *document.SecurityInfos) (rekeyed bool, err error) {
+	var doc document.Document
+	doc.Mf.Lds1.Dg14 = &document.DG14{SecInfos: infos}
+	before := s.nfc.SM
+	err = s.run(nil, func(nfc *iso7816.NfcSession) error { return chipauth.NewChipAuth(nfc, &doc).DoChipAuth() })
+	return s.nfc.SM != before, err
+}
+
+// chooseKey returns one key with its strongest cipher, in each form that a chip may expect, or nil if the library can use none.
+func chooseKey(signed chip.SecurityInfos) ([]*document.SecurityInfos, elliptic.Curve) {
 	ciphers := slices.DeleteFunc(slices.Clone(signed.Ciphers), func(c chip.ChipCipher) bool {
 		return !slices.Contains([]string{oidECDH3DES, oidECDH + "2", oidECDH + "3", oidECDH + "4"}, c.Protocol)
 	})
@@ -103,20 +107,21 @@ func chooseKey(signed chip.SecurityInfos) (*document.SecurityInfos, elliptic.Cur
 	for _, c := range ciphers {
 		for _, k := range signed.Keys {
 			public, curve := parseKey(k)
-			if curve == nil || c.KeyID != nil && k.ID != nil && c.KeyID.Cmp(k.ID) != 0 {
+			if curve == nil || (c.KeyID != nil && k.ID != nil && c.KeyID.Cmp(k.ID) != 0) {
 				continue
 			}
 			var id *big.Int
 			if k.ID != nil && k.ID.Sign() > 0 { // The library would encode 0 as nothing.
 				id = k.ID
 			}
-			key := document.ChipAuthenticationPublicKeyInfo{Protocol: oid.OidPkEcdh, ChipAuthenticationPublicKey: public, KeyId: id}
-			infos := &document.SecurityInfos{ChipAuthPubKeyInfos: []document.ChipAuthenticationPublicKeyInfo{key}}
-			// Without a cipher, the library takes 3DES and the one command for it that all such chips know, but it names no key there.
-			if c.Protocol != oidECDH3DES || len(signed.Keys) > 1 {
-				infos.ChipAuthInfos = []document.ChipAuthenticationInfo{{Protocol: identifier(c.Protocol), KeyId: id}}
+			keys := []document.ChipAuthenticationPublicKeyInfo{{Protocol: oid.OidPkEcdh, ChipAuthenticationPublicKey: public, KeyId: id}}
+			cipher := []document.ChipAuthenticationInfo{{Protocol: identifier(c.Protocol), KeyId: id}}
+			forms := []*document.SecurityInfos{{ChipAuthPubKeyInfos: keys, ChipAuthInfos: cipher}}
+			// Without a cipher, the library sends the single command that the standard prescribes for 3DES, but names no key in it.
+			if c.Protocol == oidECDH3DES && len(signed.Keys) == 1 {
+				forms = slices.Insert(forms, 0, &document.SecurityInfos{ChipAuthPubKeyInfos: keys})
 			}
-			return infos, curve
+			return forms, curve
 		}
 	}
 	return nil, nil
@@ -158,7 +163,7 @@ func (s *session) proveByMapping(f *chip.Files, dg14 chip.SecurityInfos) error {
 	point := mappingKey(signed, variant)
 	// A chip must not escape the keys in DG14, which are certainly the document's, by refusing chip authentication.
 	isSame := func(k chip.ChipKey) bool { return bytes.HasSuffix(k.Info, point) }
-	if infos, _ := chooseKey(dg14); point == nil || infos != nil && !slices.ContainsFunc(dg14.Keys, isSame) {
+	if forms, _ := chooseKey(dg14); point == nil || (forms != nil && !slices.ContainsFunc(dg14.Keys, isSame)) {
 		return nil
 	}
 	key := document.ChipAuthenticationPublicKeyInfo{}
@@ -197,7 +202,7 @@ func (s *session) confirmDocument(sod []byte) error {
 // mappingKey returns the point for PACE-CAM: that of the key with the curve's number as its own, or else the only one.
 func mappingKey(signed chip.SecurityInfos, variant chip.PACEInfo) []byte {
 	for _, k := range signed.Keys {
-		if len(signed.Keys) == 1 || k.ID != nil && k.ID.Cmp(big.NewInt(int64(variant.Parameters))) == 0 {
+		if len(signed.Keys) == 1 || (k.ID != nil && k.ID.Cmp(big.NewInt(int64(variant.Parameters))) == 0) {
 			public, _ := parseKey(k)
 			return public.SubjectPublicKey.Bytes
 		}

@@ -69,9 +69,9 @@ func Read(ctx context.Context, r Relay, o Options) (files chip.Files, err error)
 			err = errDamaged
 		}
 	}()
-	s := &session{ctx: ctx, relay: r, options: o, piece: max(shortPiece, min(o.MaxAnswer-protectionSize, longPiece))}
-	if o.MaxAnswer <= shortAnswer {
-		s.piece = shortPiece
+	s := &session{ctx: ctx, relay: r, options: o, piece: shortPiece}
+	if o.MaxAnswer > shortAnswer {
+		s.piece = max(shortPiece, min(o.MaxAnswer-protectionSize, longPiece))
 	}
 	if s.password, err = o.Access.password(); err != nil {
 		return chip.Files{}, err
