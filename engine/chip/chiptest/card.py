@@ -8,7 +8,17 @@ import sys
 from typing import Any
 
 from native import Curve, OpenPace
-from protocols import ActiveKey, Keys, MappedPace, block_size, finish_bac, identifier, pad, parse, tlv
+from protocols import (
+    ActiveKey,
+    Keys,
+    MappedPace,
+    block_size,
+    finish_bac,
+    identifier,
+    pad,
+    parse,
+    tlv,
+)
 
 BSI = "0.4.0.127.0.7."
 CIPHERS = {"3DES": 1, "AES-128": 2, "AES-192": 3, "AES-256": 4}

@@ -273,7 +273,8 @@ func TestLimits(t *testing.T) {
 		}
 		return []byte("\x00" + statusOK)
 	}}
-	if _, err := terminal.Read(t.Context(), dripping, terminal.Options{Access: access()}); !errors.Is(err, terminal.ErrUnsupported) || dripping.commands > 2000 {
+	_, err := terminal.Read(t.Context(), dripping, terminal.Options{Access: access()})
+	if !errors.Is(err, terminal.ErrUnsupported) || dripping.commands > 2000 {
 		t.Errorf("a dripping chip: %v after %d commands", err, dripping.commands)
 	}
 	broken := errors.New("broken")
