@@ -226,7 +226,8 @@ func (s *session) fetchPieces(plan []piece) error {
 		case p.length == 0 && answer.IsSuccess():
 		case p.length > 0 && hasData(answer) && len(data) > 0:
 			p.file.take(p.offset, data)
-			if s.longest = max(s.longest, len(data)); len(data) < p.length {
+			s.longest = max(s.longest, len(data))
+			if len(data) < p.length {
 				s.piece = min(s.piece, len(answer.Data))
 			}
 		case asked > shortPiece:

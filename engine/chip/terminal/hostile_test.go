@@ -67,7 +67,9 @@ func flipMAC(answer []byte) []byte {
 
 // captureLogs collects what the default loggers get, from a level on.
 func captureLogs(t testing.TB, level slog.Level) *bytes.Buffer {
-	logged, before, flags := new(bytes.Buffer), slog.Default(), log.Flags()
+	logged := new(bytes.Buffer)
+	before := slog.Default()
+	flags := log.Flags()
 	slog.SetDefault(slog.New(slog.NewTextHandler(logged, &slog.HandlerOptions{Level: level})))
 	t.Cleanup(func() {
 		slog.SetDefault(before)
@@ -99,7 +101,7 @@ func TestNoChangedAnswerGivesAnOriginalOrALogLine(t *testing.T) {
 					changed = true
 					return change(b)
 				}), 256)
-				if changed == (r.Clone == chip.CloneExcluded) || what == "lifted" && changed && !errors.Is(err, terminal.ErrInterrupted) {
+				if changed == (r.Clone == chip.CloneExcluded) || (what == "lifted" && changed && !errors.Is(err, terminal.ErrInterrupted)) {
 					t.Errorf("%s, answer %d, %s: %v, %s", name, at, what, err, r.Clone)
 				}
 			}
@@ -121,7 +123,7 @@ func TestNoChipIsReadWhileKeysWouldBeLogged(t *testing.T) {
 func TestAReplayedReadingFails(t *testing.T) {
 	for name := range kinds() {
 		if _, err := read(t, replay(record(t, chipOf(name).Transmit)), 256); !errors.Is(err, terminal.ErrRelay) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrRelay", name, err)
 		}
 	}
 }
@@ -136,20 +138,23 @@ func TestChipAuthenticationNeedsAProtectedAnswer(t *testing.T) {
 		return []byte(statusOK)
 	}, 256)
 	if r.Clone != chip.CloneSuspected {
-		t.Errorf("%v, %s", err, r.Clone)
+		t.Errorf("got %v and %s, want a suspected clone", err, r.Clone)
+	}
+}
+
+func refuseChipAuthentication(transmit func([]byte) []byte) func([]byte) []byte {
+	return func(command []byte) []byte {
+		if command[1] == 0x22 && command[2] == 0x41 {
+			return []byte{0x6a, 0x80}
+		}
+		return transmit(command)
 	}
 }
 
 func TestAChipThatRefusesItsProofDoesNotCount(t *testing.T) {
-	c := chipOf("BAC and CA")
-	r, err := read(t, func(command []byte) []byte {
-		if command[1] == 0x22 {
-			return []byte{0x6a, 0x80}
-		}
-		return c.Transmit(command)
-	}, 256)
+	r, err := read(t, refuseChipAuthentication(chipOf("BAC and CA").Transmit), 256)
 	if !r.LacksProof() {
-		t.Errorf("%v, %+v", err, r)
+		t.Errorf("the reading gives %v, %+v", err, r)
 	}
 }
 
@@ -194,7 +199,7 @@ func TestForgedStepsOfPACE(t *testing.T) {
 			return dynamic(c.tag, c.value(secure.Objects(secure.Objects(command[5 : len(command)-1])[0x7c])[c.tag-1]))
 		}, 256)
 		if !errors.Is(err, terminal.ErrRelay) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrRelay", name, err)
 		}
 	}
 }
@@ -297,7 +302,7 @@ func TestAReaderThatLosesExtendedAnswersIsAskedForShortOnes(t *testing.T) {
 		return nil
 	}, extended)
 	if r.Proof != chip.ChipAuthentication {
-		t.Errorf("%v, %+v", err, r)
+		t.Errorf("the reading gives %v, %+v", err, r)
 	}
 }
 

@@ -89,7 +89,7 @@ func TestTheWorkedExampleOfPACE(t *testing.T) {
 	require.NoError(t, err)
 	s.offered = infos.PACE
 	variant, ok := s.bestPACE(false)
-	require.True(t, ok)
+	require.True(t, ok, "the example's variant is usable")
 	_, err = s.runPACE(variant, nil)
 	require.NoError(t, err)
 	require.Equal(t, fromHex("F5F0E35C0D7161EE6724EE513A0D9A7F"), s.nfc.SM.GetKsEnc())

@@ -60,7 +60,8 @@ func TestIndependentChips(t *testing.T) {
 				if r, err := read(t, original, extended); err != nil || r.Status != chip.Authentic || r.Proof != proof || r.LacksProof() {
 					t.Errorf("the original: %v, %+v", err, r)
 				}
-				if o.Clone = true; proof != "" {
+				if proof != "" {
+					o.Clone = true
 					_, clone := independent(t, o, 3000)
 					if r, err := read(t, clone, extended); r.Status != chip.Authentic || r.Clone != chip.CloneSuspected {
 						t.Errorf("a clone: %v, %+v", err, r)
@@ -79,7 +80,7 @@ func TestALeadingZeroStopsNoHonestChip(t *testing.T) {
 	_, transmit := independent(t, options{PACE: p521, ChipAuthentication: p521}, 600)
 	for range 6 {
 		if r, err := read(t, transmit, 256); r.Proof != chip.ChipAuthentication {
-			t.Fatalf("%v, %s", err, r.Clone)
+			t.Fatalf("an honest chip gives %v, %s", err, r.Clone)
 		}
 	}
 }
@@ -169,6 +170,11 @@ func TestAnIndependentChipBehindADishonestRelay(t *testing.T) {
 		if _, err := read(t, transmit, extended); !errors.Is(err, terminal.ErrUnsupported) {
 			t.Errorf("without DG%d: %v", group, err)
 		}
+	}
+	// This chip's key for PACE-CAM is not in DG14, so it could be that of any document of the country.
+	_, twoKeys := independent(t, options{PACE: aes, ChipAuthentication: aes, CAM: true}, 600)
+	if r, err := read(t, refuseChipAuthentication(twoKeys), extended); !r.LacksProof() {
+		t.Errorf("PACE-CAM in place of chip authentication: %v, %+v", err, r)
 	}
 	for _, o := range []options{{Active: "ECDSA"}, {PACE: aes, ChipAuthentication: aes}, {PACE: aes, CAM: true}} {
 		_, transmit := independent(t, o, 600)

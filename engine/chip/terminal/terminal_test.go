@@ -116,7 +116,7 @@ func TestAnOriginalGivesItsProofAndACloneIsSuspected(t *testing.T) {
 	for name, k := range kinds() {
 		r, err := read(t, chipOf(name).Transmit, extended)
 		if err != nil || r.Status != chip.Authentic || r.Proof != k.proof || r.LacksProof() || r.FullName == "" {
-			t.Errorf("%s: %v, %+v", name, err, r)
+			t.Errorf("the original of %s: %v, %+v", name, err, r)
 		}
 		want := chip.CloneSuspected
 		if k.proof == "" {
