@@ -4,6 +4,7 @@ go 1.26.0
 
 require (
 	filippo.io/age v1.3.2
+	github.com/ElMostafaIdrassi/goscard v1.0.0
 	github.com/aead/cmac v0.0.0-20160719120800-7af84192f0b1
 	github.com/agnivade/levenshtein v1.2.2
 	github.com/anishathalye/porcupine v1.3.1
@@ -16,6 +17,7 @@ require (
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/coreos/go-systemd/v22 v22.8.0
 	github.com/descope/virtualwebauthn v1.0.3
+	github.com/ebitengine/purego v0.11.3
 	github.com/ericlevine/zxinggo v0.1.0
 	github.com/getkin/kin-openapi v0.153.0
 	github.com/gmrtd/gmrtd v0.12.2

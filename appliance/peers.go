@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/counter"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -98,6 +99,8 @@ func (n *Node) servePeers() {
 	arrivals := requireReady(n.open.Load, "this node is not ready", func(w http.ResponseWriter, r *http.Request) { n.kyc.Sessions.ServeArrival(w, r) })
 	mux.Handle("POST "+session.HolderPath, arrivals)
 	mux.Handle("POST "+session.CheckPath, arrivals)
+	mux.Handle("POST "+counter.SyncPath, requireReady(n.open.Load, "this node is not ready",
+		func(w http.ResponseWriter, r *http.Request) { n.kyc.Counter.ServeSync(w, r) }))
 	n.port.Serve(peer.RPC, mux)
 	files := http.NewServeMux()
 	files.Handle("/blobs/", n.replica.Handler())

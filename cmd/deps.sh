@@ -25,6 +25,8 @@ if [ "${2:-}" = full ]; then
 	[ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
 	[ -n "$(ls /usr/lib/*/libeac.so.3 2>/dev/null)" ] || need libeac3 # OpenPACE, for the independent chip
 	/usr/bin/python3 -c 'import cryptography' 2>/dev/null || need python3-cryptography
+	[ -x /usr/sbin/pcscd ] || need pcscd
+	[ -e /usr/lib/pcsc/drivers/serial/libifdvpcd.so ] || need vsmartcard-vpcd # a virtual reader for pcscd
 fi
 case "$*" in
 'test full' | network | field | container) command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 ;; # networks of their own

@@ -43,6 +43,15 @@ type Account struct {
 	Authenticator             *Authenticator
 	Make                      *Passkey // challenge for a new passkey; nil if none can be created
 	Confirm                   *Passkey
+	Reader                    *OwnReader // nil unless the user is a teller
+}
+
+// OwnReader is a teller's chip reader.
+type OwnReader struct {
+	Since       time.Time // zero if none is paired
+	IsConnected bool
+	Code        string // a new pairing code
+	Minutes     int    // for which that is valid
 }
 
 func (*Account) template() string { return "account" }

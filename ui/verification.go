@@ -34,6 +34,9 @@ type CounterForm struct {
 	Files       []FileField
 	Formats     string
 	TakesChip   bool
+	HasChip     bool // the session has chip data already
+	HasReader   bool // the user's reader can read the chip
+	ReadsChip   bool // and should, unless the user says otherwise
 	MayAttend   bool // the user can state that the customer is with them
 	MayWaive    bool // unusable pictures can be left to a reviewer
 }
@@ -64,8 +67,19 @@ type Progress struct {
 	Expires              time.Time
 	Counter              *CounterForm
 	Capture              *Capture
+	Chip                 *ChipReading
 	Lives                []Option // how long a new link may be valid; empty unless the user may issue one
 	HadLink              bool
+}
+
+// ChipReading is a teller's request to their chip reader.
+type ChipReading struct {
+	Title, Text string
+	Warning     string // what is wrong with the reader's program
+	IsReading   bool
+	Percent     int
+	IsOver      bool // the page has stopped following the request, and waits for the teller
+	MayRepeat   bool
 }
 
 // Capture is the progress of a customer who was sent a link.

@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/analysis"
+	"gatehouse/appliance/kyc/verification/counter"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/kyc/verification/statistics"
@@ -75,6 +76,7 @@ type Config struct {
 type Services struct {
 	Sessions        *session.Service
 	Capture         *capture.Service
+	Counter         *counter.Board
 	Subjects        *customers.Service
 	Challenges      *liveness.Service
 	Faces           *faces.Service
@@ -135,6 +137,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	return Services{
 		Sessions:        sessions,
 		Capture:         links,
+		Counter:         counter.NewBoard(c.Peers, c.Store.Now),
 		Subjects:        subjects,
 		Faces:           galleries,
 		Analysis:        pictures,

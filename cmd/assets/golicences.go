@@ -16,8 +16,11 @@ import (
 // licenceFile matches the names of the module files that must be redistributed.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
 
-// linked is the program whose modules must be listed. Tools and tests use more.
-const linked = "./cmd/gatehouse"
+// These are the programs whose modules must be listed. Tools and tests use more.
+const (
+	linked       = "./cmd/gatehouse"
+	linkedReader = "./cmd/gatehouse-reader"
+)
 
 // goLicences returns the licence texts of Go, whose runtime and library are in the binary, and of every
 // linked module, by path. Offline, a module that is not in Go's cache is an error.
@@ -33,7 +36,8 @@ func goLicences(ctx context.Context, root string, offline bool) ([]part, error) 
 	parts := []part{inlinePart("Go, its runtime and library: LICENSE", b)}
 
 	// -e: the files that the program embeds are not there yet.
-	out, err := goTool(ctx, root, offline, "list", "-e", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}", linked)
+	const format = "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}"
+	out, err := goTool(ctx, root, offline, "list", "-e", "-deps", "-f", format, linked, linkedReader)
 	if err != nil {
 		return nil, err
 	}

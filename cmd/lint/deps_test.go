@@ -51,6 +51,8 @@ var mayImport = map[string][]string{
 
 	"cmd/internal/process": {"appliance"}, // starts the real binary for tests and measurements
 
+	"cmd/gatehouse-reader": {"appliance/api", "appliance/client"}, // runs on a teller's computer, and only relays
+
 	"cmd/gatehouse": {"cmd/internal", "appliance", "installer", "engine", "store"},
 	"cmd/internal":  {},
 	"cmd/lint":      {},

@@ -12,9 +12,9 @@ import (
 // TestEveryThreatNamesItsTests keeps the list of threats true when tests are renamed or deleted.
 func TestEveryThreatNamesItsTests(t *testing.T) {
 	t.Chdir(root)
-	const threats = 51
+	const threats = 54
 	entry := regexp.MustCompile(`(?ms)^\*\*(\d+)\. .*?\*\*\s\*(Met|Partly\smet|Not\smet|Not\sapplicable)\.\*.*?\n\n((?:>[^\n]*\n)*)`)
-	testName := regexp.MustCompile("`([\\w/]+)\\.((?:Test|Fuzz)\\w+)`")
+	testName := regexp.MustCompile("`([\\w/-]+)\\.((?:Test|Fuzz)\\w+)`")
 	entries := entry.FindAllStringSubmatch(readPage(t, "THREATS.md"), -1)
 	if len(entries) != threats {
 		t.Errorf("%d threats have a status, want %d", len(entries), threats)

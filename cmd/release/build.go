@@ -24,7 +24,8 @@ type release struct {
 
 func (r release) path(name string) string { return filepath.Join(r.out, name) }
 
-// build writes the program, its documents, a .deb, an .rpm, an image, its chart and a bundle of them all. It returns the bundle's name.
+// build writes the program, its documents, a .deb, an .rpm, an image, its chart, the programs for chip readers and a bundle of them all.
+// It returns the bundle's name.
 func (r release) build() (bundle string, err error) {
 	if err := call(nil, "go", "run", "./cmd/assets", "--tools", "build/tools"); err != nil {
 		return "", err
@@ -59,6 +60,9 @@ func (r release) build() (bundle string, err error) {
 		return "", err
 	}
 	if err := writeClientModule(".", r.path(clientArchive)); err != nil {
+		return "", err
+	}
+	if err := writeReaders(".", r.out, info.Version); err != nil {
 		return "", err
 	}
 	if err := r.writePackages(info, epoch); err != nil {
@@ -193,7 +197,7 @@ func (r release) writePackages(info *buildInfo, epoch string) error {
 func (r release) contents() (files []string, err error) {
 	for _, pattern := range []string{
 		r.path("*.deb"), r.path("*.rpm"), r.path("licences"), r.path("release-notes.md"), r.path("manual.tar.gz"), r.path(clientArchive),
-		r.path(imageArchive), r.path(chartArchive),
+		r.path(imageArchive), r.path(chartArchive), r.path(readerProgram + "*"),
 		r.path("share/doc/gatehouse/manual/audit/verifier.html"), "LICENSE", "NOTICE",
 		"appliance/ops/health/monitoring/*.yml", "appliance/ops/health/monitoring/*.json",
 	} {
@@ -207,7 +211,7 @@ func (r release) contents() (files []string, err error) {
 }
 
 // reproduce builds the release, and checks that a build in another folder, with an empty cache, gives the same
-// program, image and chart. A build that differs is kept.
+// programs, image and chart. A build that differs is kept.
 func (r release) reproduce() error {
 	if _, err := r.build(); err != nil {
 		return err
@@ -235,7 +239,10 @@ func (r release) reproduce() error {
 	if err := writeContainerFiles(sources, program, info.Version); err != nil {
 		return err
 	}
-	for _, name := range []string{"gatehouse", imageArchive, chartArchive} {
+	if err := writeReaders(sources, again, info.Version); err != nil {
+		return err
+	}
+	for _, name := range []string{"gatehouse", imageArchive, chartArchive, linuxReader, windowsReader} {
 		if err := call(nil, "cmp", r.path(name), filepath.Join(again, name)); err != nil {
 			return err
 		}

@@ -47,6 +47,7 @@ type secrets struct {
 	Codes    [][]byte        `json:"codes,omitempty"`    // SHA-256 of the recovery codes that are left
 	Passkeys []passkey       `json:"passkeys,omitempty"`
 	Answered []usedChallenge `json:"answered,omitempty"` // used challenges, to prevent replay
+	Reader   *pairedReader   `json:"reader,omitempty"`
 }
 
 func userPlace(user, field string) keys.FieldLocation {
@@ -104,7 +105,8 @@ func (s *Service) saveUser(ctx context.Context, c access.Caller, p *userRecord, 
 	if p.Names, err = p.encryptField("names", p.names); err != nil {
 		return nil, err
 	}
-	if p.Secrets = nil; p.secrets.hasCredential() {
+	p.Secrets = nil
+	if p.secrets.hasCredential() || p.secrets.Reader != nil {
 		if p.Secrets, err = p.encryptField("secrets", p.secrets); err != nil {
 			return nil, err
 		}

@@ -27,6 +27,7 @@ const (
 	ticketPasskey       = "passkey"
 	ticketDevice        = "device"
 	ticketProvider      = "provider"
+	ticketReader        = "reader"
 )
 
 func ticketPlace(kind string) keys.FieldLocation {

@@ -95,6 +95,7 @@ const (
 	ByProvider      = state.AuthnOIDC
 	ByLink          = "link"
 	ByDemo          = "demo"
+	ByReader        = "reader" // the program at a teller's chip reader
 )
 
 // Caller identifies the sender of a request and carries the request's metadata.

@@ -55,6 +55,11 @@ func (v *requestContext) accountPage(who access.Caller, l *staff.Login, ticket s
 	for _, k := range a.Passkeys {
 		p.Passkeys = append(p.Passkeys, ui.OwnPasskey{ID: k.ID, Name: k.Name, Host: k.Host, Since: k.Since})
 	}
+	if !l.Unset {
+		if p.Reader, err = v.readerView(); err != nil {
+			return nil, err
+		}
+	}
 	if a.Provider {
 		return p, nil
 	}

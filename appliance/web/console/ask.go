@@ -46,6 +46,7 @@ func questions() map[string]warning {
 		"disableUser":   {"Disable this user?", "They are signed out, and cannot sign in until they get a new link.", "Disable", ""},
 		"deleteUser":    {"Delete this user’s personal data?", "The audit log keeps only the ID." + final, "Delete for good", "step=approve"},
 		"removePasskey": {"Remove this passkey?", "You can no longer sign in with it.", "Remove the passkey", ""},
+		"unpairReader":  {"Unpair your reader?", "Its program can no longer read chips for you.", "Unpair", ""},
 		"makeCodes":     {"Create new recovery codes?", "The ones that you have stop working.", "Create new codes", ""},
 
 		"rotateClientKey":  {"Rotate this key?", "The old key stops working when the overlap ends.", "Rotate key", ""},

@@ -54,6 +54,8 @@ func (c *Console) pageOf(action string) string {
 		"reopenCase":     session,
 		"correctCase":    session,
 		"issueLink":      path.Dir(action) + "/progress",
+		"readChip":       path.Dir(action) + "/progress",
+		"skipChip":       path.Dir(action) + "/progress",
 		"cancelSession":  path.Dir(action) + "/progress",
 		"detachSession":  path.Dir(action) + "/correct",
 		"rateCustomer":   path.Dir(action) + "/review",

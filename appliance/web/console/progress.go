@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"gatehouse/appliance/kyc/verification/counter"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -19,8 +20,13 @@ func isCollecting(s *session.Session) bool {
 	return s.State == state.Created || s.State == state.Collecting
 }
 
-// showProgress shows the result of a verification, how far its customer has come, or the form that finishes it at the counter.
+// showProgress shows the result of a verification, how far its customer or its chip's reading has come, or
+// the form that finishes it at the counter.
 func (v *requestContext) showProgress() error {
+	request, err := v.awaitReader(v.r.PathValue("session"))
+	if err != nil {
+		return err
+	}
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
 	if err == nil && s.State == state.Submitted {
 		s, err = v.awaitResult(s.Id)
@@ -39,6 +45,9 @@ func (v *requestContext) showProgress() error {
 	isTellersTurn := s.Ticket == nil || s.Ticket.TakenOver || v.r.URL.Query().Has("upload")
 	switch {
 	case !isCollecting(s):
+	case request.IsOpen() || request.Stage == counter.Failed:
+		p.Chip = v.chipReadingView(s, request)
+		p.Lives = nil
 	case isTellersTurn && p.MayUpload:
 		p.Counter, err = v.counterForm(s)
 	case s.Ticket != nil:

@@ -156,6 +156,7 @@ func flashMessage(what string) string {
 		"erased":             "The person was erased.",
 		"recovered":          "This recovery code is used up. If you have lost your phone, set up another one below.",
 		"account":            "Your account was changed.",
+		"unpaired":           "The reader was unpaired.",
 		"changeUser":         "The roles were saved, and the user was signed out.",
 		"setUserBranch":      "The branch was saved, and the user was signed out.",
 		"signOutUser":        "The user was signed out everywhere.",

@@ -82,6 +82,8 @@ func routeTable() []route {
 		post("makeCodes", "/console/account/codes", open, audit.UserChange, access.Own, rc.regenerateCodes),
 		post("addPasskey", "/console/account/passkeys", open, audit.UserChange, access.Own, rc.addPasskey),
 		post("removePasskey", "/console/account/passkeys/remove", open, audit.UserChange, access.Own, rc.removePasskey),
+		post("pairReader", "/console/account/reader", like("putChip"), "", 0, requireStepUp(rc.pairReader)),
+		post("unpairReader", "/console/account/reader/unpair", open, audit.UserChange, access.Own, rc.unpairReader),
 
 		get("openOverview", overviewPath, like("getStatistics"), "", 0, rc.showOverview),
 		get("openReports", reportsPage, like("getStatistics"), "", 0, rc.showReports),
@@ -117,6 +119,8 @@ func routeTable() []route {
 		post("issueLink", "/console/sessions/{session}/link", like("issueCaptureLink"), audit.SessionLinkIssue, 0, rc.issueLink),
 		get("openProgress", "/console/sessions/{session}/progress", like("getSession"), audit.AccessNames, 0, rc.showProgress),
 		post("retakePictures", "/console/sessions/{session}/progress", like("putEvidence"), audit.SessionEvidenceAdd, access.Bulk, rc.verifyAtCounter),
+		post("readChip", "/console/sessions/{session}/chip", like("putChip"), "", 0, rc.readChip),
+		post("skipChip", "/console/sessions/{session}/without-chip", like("submitSession"), audit.SessionSubmit, 0, rc.skipChip),
 		post("cancelSession", "/console/sessions/{session}/cancel", like("cancelSession"), audit.SessionCancel, 0, rc.cancelSession),
 		post("unlockCustomer", "/console/customers/{subject}/unlock", like("unlockSubject"), audit.SubjectUnlock, 0, rc.unlockCustomer),
 		get("openExport", exportPath, like("exportSubject"), "", 0, rc.showExport),

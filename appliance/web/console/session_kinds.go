@@ -111,6 +111,7 @@ func (v *requestContext) cancelSession() error {
 	if err != nil {
 		return err
 	}
+	v.Counter.Withdraw(v.ctx(), v.who, s.Id)
 	return v.redirect(progressPath(s.Id))
 }
 

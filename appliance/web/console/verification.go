@@ -95,6 +95,11 @@ func (v *requestContext) counterForm(s *session.Session) (*ui.CounterForm, error
 	}
 
 	var err error
+	if f.HasReader, err = v.canReadChip(s); err != nil {
+		return nil, err
+	}
+	f.HasChip = hasEvidence(s.Session, state.SlotChip)
+	f.ReadsChip = !f.HasChip && slices.Contains(wantedSlots(s.Session), state.SlotFront) // else the teller may just have gone on without it
 	f.HasAttended, err = v.Sessions.HasClaimed(v.who, s.Session)
 	if err == nil && s.Consent == nil {
 		f.Consent, err = v.consentForm()
@@ -126,7 +131,7 @@ func (v *requestContext) verifyAtCounter() (err error) {
 			return err
 		}
 	}
-	texts := append(customerFields(), attendedField, "waive", "consent", "consent.text_version", otherVersionField, "consent.channel",
+	texts := append(customerFields(), attendedField, readChipField, "waive", "consent", "consent.text_version", otherVersionField, "consent.channel",
 		"consent.when", "consent.given_at")
 	u := v.receiveUpload(texts, []string{state.SlotFront, state.SlotBack, state.SlotSelfie, chipField})
 	defer u.release()
@@ -144,14 +149,24 @@ func (v *requestContext) verifyAtCounter() (err error) {
 		return err
 	}
 
+	hasChipFiles := slices.ContainsFunc(h.Files, func(f session.File) bool { return f.Slot == state.SlotChip })
+	if u.text(readChipField) == "yes" && !hasChipFiles {
+		if h.AwaitsChip, err = v.canReadChip(s); err != nil {
+			return err
+		}
+	}
+
 	of := s.Id
 	if of == "" {
-		of, err = v.Sessions.Start(v.ctx(), v.who, r, h.Files, v.idem)
+		of, err = v.Sessions.Start(v.ctx(), v.who, r, h.Files, h.AwaitsChip, v.idem)
 	} else {
 		err = v.Sessions.Complete(v.ctx(), v.who, of, h, v.idem)
 	}
 	if err != nil {
 		return inTellersWords(err)
+	}
+	if h.AwaitsChip && v.Sessions.CheckChipReading(v.who, of) == nil { // a repeated form may find the session decided
+		v.Counter.Ask(v.ctx(), v.who, of, "")
 	}
 	return v.redirect(progressPath(of))
 }

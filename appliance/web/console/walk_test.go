@@ -31,6 +31,7 @@ func unwalkedForms() map[string]string {
 		passkey = "it needs a browser's authenticator"
 		stale   = "it is offered only to a login that is too old for the other forms"
 		stage   = "the walk sees one stage of a migration, and TestModelsPage the others"
+		reader  = "it needs a reader's program, as in TestTellerTypesTheNumberOrGoesOn"
 		once    = "its page is shown only once, and it has no field"
 	)
 	return map[string]string{
@@ -52,6 +53,9 @@ func unwalkedForms() map[string]string {
 		"controlRescreening": "only an upgrade leads to it",
 		"acknowledgeAlarm":   "only a past fault of the node leads to it",
 		"unlockCustomer":     "it takes five failed re-authentications, and has no field",
+		"unpairReader":       reader,
+		"readChip":           reader,
+		"skipChip":           reader,
 		"importModels":       stage,
 		"uploadPack":         stage,
 		"withdrawModels":     stage,

@@ -18,7 +18,7 @@ func bare(t *testing.T, now time.Time, rate, concurrent int) *gate {
 	d := &denialRecorder{limiter: newRateLimiter("credential", rate, concurrent)}
 	r := newRouter()
 	new(rest.Server).Register(r)
-	g, err := newGate(c, r, d, nil)
+	g, err := newGate(c, r, d, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

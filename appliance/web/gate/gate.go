@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/web/console"
+	"gatehouse/appliance/web/reader"
 	"gatehouse/appliance/web/rest"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/command"
@@ -51,6 +52,7 @@ type gate struct {
 	tenants *rateLimiter
 	denials *denialRecorder
 	console *console.Console
+	readers *reader.Server
 	origins *http.CrossOriginProtection
 }
 
@@ -59,9 +61,10 @@ type route struct {
 	access.Route
 	queries []string
 	page    bool // a console route
+	reader  bool // for the program at a teller's chip reader, which calls the console's address
 }
 
-func newGate(c Config, t *router, d *denialRecorder, pages *console.Console) (*gate, error) {
+func newGate(c Config, t *router, d *denialRecorder, pages *console.Console, readers *reader.Server) (*gate, error) {
 	g := &gate{
 		Config:  c,
 		router:  t,
@@ -70,6 +73,7 @@ func newGate(c Config, t *router, d *denialRecorder, pages *console.Console) (*g
 		tenants: newRateLimiter("tenant", tenantShare*c.Rate, tenantShare*c.Concurrent),
 		denials: d,
 		console: pages,
+		readers: readers,
 		origins: http.NewCrossOriginProtection(),
 	}
 	// An identity provider posts its response from its own site. The handler only redirects.
@@ -85,6 +89,9 @@ func newGate(c Config, t *router, d *denialRecorder, pages *console.Console) (*g
 	for _, r := range console.Routes() {
 		g.routes[r.Method+" "+r.Path] = route{Route: r, page: true}
 	}
+	for _, r := range reader.Routes() {
+		g.routes[r.Method+" "+r.Path] = route{Route: r, queries: []string{reader.UnpluggedParameter}, reader: true}
+	}
 	return g, nil
 }
 
@@ -93,7 +100,7 @@ func newGate(c Config, t *router, d *denialRecorder, pages *console.Console) (*g
 func (g *gate) withRoutes(pages bool) *gate {
 	one := *g
 	one.routes = maps.Clone(g.routes)
-	maps.DeleteFunc(one.routes, func(_ string, r route) bool { return r.page != pages })
+	maps.DeleteFunc(one.routes, func(_ string, r route) bool { return (r.page || r.reader) != pages })
 	return &one
 }
 
@@ -188,8 +195,10 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		}
 	} else if err := g.checkSetUp(route.Route, r); err != nil {
 		return err
-	} else if err := g.authenticate(r, c); err != nil {
-		g.denials.recordUnknownCredential(*c)
+	} else if err := g.authenticateProgram(route, r, c); err != nil {
+		if !route.reader || errors.Is(err, problem.New(problem.Unauthorized, "")) {
+			g.denials.recordUnknownCredential(*c)
+		}
 		return err
 	}
 	if !known {
@@ -209,7 +218,11 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 			g.Metrics.CountDenied("rate")
 			return err
 		}
-		defer release()
+		if route.reader { // it waits all day, and a large bank's counters would take all of the tenant's places
+			release()
+		} else {
+			defer release()
+		}
 	}
 	if err := g.checkServing(route.Route); err != nil {
 		return err
@@ -288,6 +301,19 @@ func (g *gate) noRouteError(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", ")) // RFC 9110, 15.5.6
 	return problem.New(problem.NoMethod, "the route does not support %.20q", r.Method)
+}
+
+// authenticateProgram identifies a caller that is no browser. A reader's credential and the API's each open only their own routes.
+func (g *gate) authenticateProgram(to route, r *http.Request, c *access.Caller) error {
+	switch {
+	case !to.reader:
+		return g.authenticate(r, c)
+	case len(to.Roles) == 0:
+		return nil
+	case g.Sources.Keys.Sealed(): // it cannot tell, and a program that is refused as unknown asks to be paired again
+		return problem.New(problem.Sealed, "the node is sealed")
+	}
+	return g.readers.Identify(r, c)
 }
 
 // authenticate identifies the caller by the request's credential. Without one, the caller stays anonymous.

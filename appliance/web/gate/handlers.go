@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
+	"gatehouse/appliance/web/reader"
 	"gatehouse/appliance/web/rest"
 )
 
@@ -46,15 +47,20 @@ func New(c Config) (*Handlers, error) {
 	}
 	t := newRouter()
 	server.Register(t)
-	g, err := newGate(c, t, d, pages)
+	readers := &reader.Server{Staff: c.Staff, Sessions: c.Sessions, Board: c.Counter, Log: c.Log, Stopping: c.Stopping}
+	g, err := newGate(c, t, d, pages, readers)
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range console.Routes() {
-		t.HandleFunc(p.Method+" "+p.Path, func(w http.ResponseWriter, r *http.Request) {
-			server.RunHandler(r, func(c access.Caller) error { return pages.Serve(w, r, c, p.Operation) },
-				func(c access.Caller, err error) { g.writeError(w, r, c, err) })
-		})
+	register := func(routes []access.Route, serve func(http.ResponseWriter, *http.Request, access.Caller, string) error) {
+		for _, p := range routes {
+			t.HandleFunc(p.Method+" "+p.Path, func(w http.ResponseWriter, r *http.Request) {
+				server.RunHandler(r, func(c access.Caller) error { return serve(w, r, c, p.Operation) },
+					func(c access.Caller, err error) { g.writeError(w, r, c, err) })
+			})
+		}
 	}
+	register(console.Routes(), pages.Serve)
+	register(reader.Routes(), readers.Serve)
 	return &Handlers{Both: g, API: g.withRoutes(false), Console: g.withRoutes(true)}, nil
 }

@@ -64,8 +64,26 @@ func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 	if err := json.Unmarshal(lock, &pinned); err != nil {
 		return nil, fmt.Errorf("assets.lock: %w", err)
 	}
-	list := bom{Format: "CycloneDX", Spec: "1.6", Version: 1,
-		Metadata: metadata{component{Type: "application", Name: "gatehouse", Version: version, Licences: licensed("Apache-2.0")}}}
+	list := listModules(info, "gatehouse", version)
+	for _, a := range slices.Concat(pinned.Artefacts, pinned.Tools, pinned.Image) {
+		list.Components = append(list.Components, component{Type: "library", Name: a.Package, Version: a.Version, PURL: purl(a.Kind, a.Package, a.Version),
+			Hashes: []digest{{"SHA-256", a.SHA256}}, Licences: licensed(a.Licence), Origin: a.Upstream})
+	}
+	return list.marshal()
+}
+
+// ModulesSBOM is SBOM for a program that has nothing but Go modules.
+func ModulesSBOM(info *debug.BuildInfo, name, version string) ([]byte, error) {
+	return listModules(info, name, version).marshal()
+}
+
+func listModules(info *debug.BuildInfo, name, version string) bom {
+	list := bom{
+		Format:   "CycloneDX",
+		Spec:     "1.6",
+		Version:  1,
+		Metadata: metadata{component{Type: "application", Name: name, Version: version, Licences: licensed("Apache-2.0")}},
+	}
 	goVersion := strings.TrimPrefix(info.GoVersion, "go")
 	list.Components = append(list.Components,
 		component{Type: "library", Name: "std", Version: goVersion, PURL: "pkg:golang/std@" + goVersion, Licences: licensed("BSD-3-Clause")})
@@ -78,10 +96,10 @@ func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 		}
 		list.Components = append(list.Components, component{Type: "library", Name: m.Path, Version: m.Version, PURL: "pkg:golang/" + m.Path + "@" + m.Version})
 	}
-	for _, a := range slices.Concat(pinned.Artefacts, pinned.Tools, pinned.Image) {
-		list.Components = append(list.Components, component{Type: "library", Name: a.Package, Version: a.Version, PURL: purl(a.Kind, a.Package, a.Version),
-			Hashes: []digest{{"SHA-256", a.SHA256}}, Licences: licensed(a.Licence), Origin: a.Upstream})
-	}
+	return list
+}
+
+func (list bom) marshal() ([]byte, error) {
 	b, err := json.MarshalIndent(list, "", "  ")
 	return append(b, '\n'), err
 }

@@ -20,10 +20,12 @@ type Handover struct {
 	Consent  *command.Consent // only for a session that has none
 	Attended bool             // the caller has seen their selfie being taken
 	Waive    bool             // the customer has asked for staff, and a reviewer is to judge the unusable pictures
+	// AwaitsChip leaves the session open, because the caller's reader is about to read the document.
+	AwaitsChip bool
 }
 
-// Complete records a handover, whole or not at all, and submits the session unless it waits for another picture. The
-// session's state tells which.
+// Complete records a handover, whole or not at all, and submits the session unless it waits for another picture or
+// the chip. The session's state tells which.
 func (s *Service) Complete(ctx context.Context, c access.Caller, session string, h Handover, idem *proposal.Idempotency) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
@@ -31,13 +33,14 @@ func (s *Service) Complete(ctx context.Context, c access.Caller, session string,
 	if err == nil && again == nil {
 		err = s.handIn(ctx, c, session, h, idem)
 	}
-	if err != nil {
+	if err != nil || h.AwaitsChip {
 		return err
 	}
-	return s.submitIfComplete(ctx, c, session)
+	return s.SubmitIfComplete(ctx, c, session)
 }
 
-func (s *Service) submitIfComplete(ctx context.Context, c access.Caller, session string) error {
+// SubmitIfComplete submits a session at the counter, unless it waits for another picture or is submitted already.
+func (s *Service) SubmitIfComplete(ctx context.Context, c access.Caller, session string) error {
 	row, err := s.store.Session(c.Tenant, session)
 	if err != nil || row.State != state.Collecting {
 		return err

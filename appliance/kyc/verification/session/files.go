@@ -46,9 +46,9 @@ func (s *Service) CheckFile(ctx context.Context, c access.Caller, f File) error 
 	return analysis.PictureProblem(err, f.Slot)
 }
 
-// Start creates a session with files that CheckFile or CheckChip has accepted, submits it, and returns its ID. A
-// repeated request continues the session of the first.
-func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files []File, idem *proposal.Idempotency) (string, error) {
+// Start creates a session with files that CheckFile or CheckChip has accepted, submits it unless it awaits the chip, and returns
+// its ID. A repeated request continues the session of the first.
+func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files []File, awaitsChip bool, idem *proposal.Idempotency) (string, error) {
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err == nil && again == nil {
 		err = s.Admit(c, r.Batch)
@@ -67,8 +67,11 @@ func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files [
 		return "", err
 	}
 	missing := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return state.EvidenceIn(row, f.Slot) != nil })
-	if len(missing) == 0 {
-		return made.Id, s.submitIfComplete(ctx, c, made.Id)
+	switch {
+	case len(missing) > 0:
+		err = s.Complete(ctx, c, made.Id, Handover{Files: missing, AwaitsChip: awaitsChip}, nil)
+	case !awaitsChip:
+		err = s.SubmitIfComplete(ctx, c, made.Id)
 	}
-	return made.Id, s.Complete(ctx, c, made.Id, Handover{Files: missing}, nil)
+	return made.Id, err
 }
