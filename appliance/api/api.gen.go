@@ -1257,7 +1257,7 @@ type ApiVersion string
 
 // Assurance What a decision rests on. Later releases add values for stronger evidence
 type Assurance struct {
-	// ChipProof How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions before 0.8.0
+	// ChipProof How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions from before 0.8.0 was finalised
 	ChipProof *string `json:"chip_proof,omitempty"`
 
 	// CloningExcluded Only with `chip`. `true`: the chip proved in this session that it is no copy. `false`: the data may have been copied from the chip at any time

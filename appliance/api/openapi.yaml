@@ -8364,7 +8364,7 @@ components:
         proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip`, `signed_code` or `wallet`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
         statement: {$ref: "#/components/schemas/ProofStatement"}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip proved in this session that it is no copy. `false`: the data may have been copied from the chip at any time"}
-        chip_proof: {type: string, description: "How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions before 0.8.0"}
+        chip_proof: {type: string, description: "How the chip proved that: `active_authentication`, `chip_authentication` or `pace_cam`. Absent in decisions from before 0.8.0 was finalised"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         vouched_by: {type: string, description: "The client or user who uploaded the selfie, and vouches that the customer was there"}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}

@@ -18,7 +18,7 @@ type Assurance struct {
 	Statement *ruleset.Statement `json:"statement,omitempty"`
 	// CloningExcluded says whether the chip has proven in this session that it is no copy. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
-	// ChipProof names how it has, as a chip.Proof. It is empty in decisions of earlier releases.
+	// ChipProof names how it has, as a chip.Proof. It is empty in decisions from before version 9.
 	ChipProof string `json:"chip_proof,omitempty"`
 	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
 	Presence string `json:"presence"`

@@ -231,7 +231,9 @@ func (v *verification) addChip(r *Result) {
 	if v.whyChipUnproven() == "" {
 		excluded := c.Clone == chip.CloneExcluded
 		r.Assurance.Document, r.Assurance.CloningExcluded = ChipCheck, &excluded
-		r.Assurance.ChipProof = string(c.Proof)
+		if !v.v.policy.TakesUnprovenChips { // the log commits to it, and a node of the release before would leave it out of an auditor's sample
+			r.Assurance.ChipProof = string(c.Proof)
+		}
 	}
 	if c.test {
 		r.Assurance.Waived = append(r.Assurance.Waived, TestCSCA)

@@ -139,6 +139,12 @@ func TestChipsThatProveNothing(t *testing.T) {
 	before, err := unfinalised.Decide(t.Context(), nil)
 	require.NoError(t, err)
 	assert.Equal(t, measurement.ChipCheck, before.Assurance.Document, "the assurance of a missing proof before the upgrade is finalised")
+	in.Chip = answered(nonce)
+	unfinalised, err = v.WithPolicy(&ruleset.Policy{Rules: rules(t), TakesUnprovenChips: true}).Repeat(t.Context(), in, first.Repetition())
+	require.NoError(t, err)
+	before, err = unfinalised.Decide(t.Context(), nil)
+	require.NoError(t, err)
+	assert.Contains(t, before.Assurance.String(), "(cloning excluded)", "the assurance names no proof until then")
 
 	in.Chip, in.CloneSuspected = issue(t, newIssuer(t, testissuer.Options{Seed: "unknown"}), page.lines, holder), true
 	m, err := v.Repeat(t.Context(), in, first.Repetition())

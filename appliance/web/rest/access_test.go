@@ -292,6 +292,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "getPresentation", "pushStatusLists": // they need a wallet or its issuer: TestWalletCountsOnceAndInOneBrowser, the state's generator
 			continue
+		case "relayChip": // it needs a WebSocket: TestChipIsReadThroughARelay
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade

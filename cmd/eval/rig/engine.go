@@ -77,7 +77,7 @@ const longSide, shortSide = 4000, 3000
 // Inputs are the pictures that speed is measured on, as files.
 type Inputs struct {
 	Evidence measurement.Evidence
-	lines    []string // the document's MRZ lines
+	Lines    []string // the document's MRZ lines
 }
 
 // MakeInputs draws a passport with one picture of a person, photographs it, and takes another picture of that person as
@@ -95,7 +95,7 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &Inputs{lines: d.Lines}
+	in := &Inputs{Lines: d.Lines}
 	if in.Evidence.Document, err = specimen.PhoneJPEG(page, longSide, shortSide); err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (in *Inputs) Check(ctx context.Context, e *engine.Engine) error {
 	switch {
 	case err != nil:
 		return err
-	case r.Document.MRZ == nil || !slices.Equal(r.Document.MRZ.Lines, in.lines):
+	case r.Document.MRZ == nil || !slices.Equal(r.Document.MRZ.Lines, in.Lines):
 		return errors.New("the specimen was not read right: its time would mean nothing")
 	case r.Document.Print == nil || !r.Document.Print.Sufficient || r.Document.Print.Overprint != "":
 		return errors.New("the print does not confirm the MRZ, or has a specimen mark: its time would mean nothing")

@@ -90,8 +90,8 @@ type Result struct {
 		Document string `json:"document"`
 		Presence string `json:"presence"`
 		Proof    string `json:"proof"`
-		// ChipProof says how a chip has shown that it is no copy.
-		ChipProof string `json:"chip_proof"`
+		// ChipProof says how a chip has shown that it is no copy. No result before version 9 has it, so those encode as they did.
+		ChipProof string `json:"chip_proof,omitempty"`
 	} `json:"assurance"`
 	Evidence []string `json:"evidence"`
 	Document struct {

@@ -136,4 +136,8 @@ func TestResultEncodingIsFrozen(t *testing.T) {
 		`"signals":[{"name":"s","status":"failed","value":1e-7,"threshold":null}],"assurance":{"document":"","presence":"","proof":"mrz"},`+
 		`"evidence":["evd_1"],"document":{"type":"passport","fields":{"birth":{"value":"1980"},"surname":{"value":"MÜLLER \u003c\u0026\u003e"}}}}`,
 		string(got), "the encoding")
+
+	got, err = sample.EncodeResult([]byte(`{"assurance":{"document":"chip","cloning_excluded":true,"chip_proof":"pace_cam"}}`), []byte(`{}`))
+	require.NoError(t, err)
+	assert.Contains(t, string(got), `"assurance":{"document":"chip","presence":"","proof":"","chip_proof":"pace_cam"},`, "the encoding with a chip's proof")
 }
