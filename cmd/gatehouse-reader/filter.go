@@ -176,7 +176,9 @@ func parseCommand(apdu []byte) (c command, isWellFormed bool) {
 		return c, true
 	}
 
-	length, lengthSize, expectedSize := int(body[0]), 1, 1
+	length := int(body[0])
+	lengthSize := 1
+	expectedSize := 1
 	if body[0] == 0 && len(body) > 3 {
 		length = int(body[1])<<8 | int(body[2])
 		lengthSize = 3

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance"
 	"gatehouse/appliance/api/chiprelay"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -185,6 +186,15 @@ func TestChipIsReadAcrossNodes(t *testing.T) {
 	require.NoError(t, relayOnce(t, others[1], credential, card))
 	p.waitForText(t, at, "identity is verified")
 	assert.Equal(t, "chip", decided(t, home, at).Text(t, "decision.assurance.document"), "what the decision rests on")
+}
+
+// A firewall may keep tellers' computers from the API's port.
+func TestReaderCallsTheConsolesPort(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Console = "127.0.0.1:0" }))
+	wantStatus(t, n, n.Appliance().ConsoleAddress(), "/reader/request", 401)
+	wantStatus(t, n, n.Address(), "/reader/request", 404)
 }
 
 // The page follows the reading by itself.

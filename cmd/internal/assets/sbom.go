@@ -66,8 +66,15 @@ func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 	}
 	list := listModules(info, "gatehouse", version)
 	for _, a := range slices.Concat(pinned.Artefacts, pinned.Tools, pinned.Image) {
-		list.Components = append(list.Components, component{Type: "library", Name: a.Package, Version: a.Version, PURL: purl(a.Kind, a.Package, a.Version),
-			Hashes: []digest{{"SHA-256", a.SHA256}}, Licences: licensed(a.Licence), Origin: a.Upstream})
+		list.Components = append(list.Components, component{
+			Type:     "library",
+			Name:     a.Package,
+			Version:  a.Version,
+			PURL:     purl(a.Kind, a.Package, a.Version),
+			Hashes:   []digest{{"SHA-256", a.SHA256}},
+			Licences: licensed(a.Licence),
+			Origin:   a.Upstream,
+		})
 	}
 	return list.marshal()
 }
