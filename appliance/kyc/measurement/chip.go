@@ -70,11 +70,11 @@ func (v *Verifier) ReadAccessFields(ctx context.Context, in Evidence) (_ *mrz.Fi
 	if err != nil {
 		return nil, err
 	}
-	zone := read[best].MRZ
-	if zone == nil || !zone.Checks[mrz.CheckNumber] || !zone.Checks[mrz.CheckBirth] || !zone.Checks[mrz.CheckExpiry] {
+	found := read[best].MRZ
+	if found == nil || !found.Checks[mrz.CheckNumber] || !found.Checks[mrz.CheckBirth] || !found.Checks[mrz.CheckExpiry] {
 		return nil, nil
 	}
-	return &zone.Fields, nil
+	return &found.Fields, nil
 }
 
 // authenticateChip verifies the chip's signatures, if one was sent.
@@ -217,8 +217,16 @@ func (v *verification) addChip(r *Result) {
 	if c == nil {
 		return
 	}
-	r.Chip = &ChipReport{Status: c.Status, Clone: c.Clone, SignedAt: c.SigningTime, CRLChecked: c.CRLChecked, MRZ: c.MRZ, Matched: c.matched,
-		TestCSCA: c.test, Proof: c.Proof}
+	r.Chip = &ChipReport{
+		Status:     c.Status,
+		Clone:      c.Clone,
+		Proof:      c.Proof,
+		SignedAt:   c.SigningTime,
+		CRLChecked: c.CRLChecked,
+		TestCSCA:   c.test,
+		MRZ:        c.MRZ,
+		Matched:    c.matched,
+	}
 	if c.Err != nil {
 		r.Chip.Problem = c.Err.Error()
 	}

@@ -72,7 +72,8 @@ func TestWhatIsNoOriginalChip(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			home, op := newOperator(t)
-			home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nrequire_chip: [{type: passport}]"})).Want(t, 200)
+			settings := appliancetest.JSON(map[string]string{"document": "format: 1\nrequire_chip: [{type: passport}]"})
+			home.Admin.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
 			id := op.Filled(t)
 			c.send(t, home, op, id)
 			a := submitted(t, op, id)

@@ -164,7 +164,7 @@ func explainReading(err error) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return context.Canceled
 	case errors.Is(err, terminal.ErrAccess):
-		return chiprelay.Fail(chiprelay.WrongAccessData, "the chip refuses the access data; check that it is the pictured document, and any number that was typed")
+		return chiprelay.Fail(chiprelay.WrongAccessData, "the chip refuses the access data; check that it is the pictured document, and any typed number")
 	case errors.Is(err, terminal.ErrNoPassport):
 		return chiprelay.Fail(chiprelay.NoPassport, "the card is no electronic travel document; present the document alone")
 	case errors.Is(err, terminal.ErrInterrupted):

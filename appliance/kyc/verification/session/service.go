@@ -83,9 +83,23 @@ type Service struct {
 
 // New returns a service.
 func New(c Config) *Service {
-	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
-		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust,
-		peers: c.Peers, precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout), mrzReaders: semaphore.NewWeighted(maxMRZReaders)}
+	return &Service{
+		store:           c.Store,
+		engine:          c.Engine,
+		models:          c.Models,
+		verifier:        c.Verifier,
+		policies:        c.Policies,
+		galleries:       c.Galleries,
+		allHits:         c.Screening,
+		jobs:            c.Jobs,
+		pipeline:        c.Pipeline,
+		nodes:           c.Nodes,
+		metrics:         c.Metrics,
+		trust:           c.Trust,
+		peers:           c.Peers,
+		precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout),
+		mrzReaders:      semaphore.NewWeighted(maxMRZReaders),
+	}
 }
 
 // NewIdempotency returns the idempotency record for a request, or nil if it has no key.
