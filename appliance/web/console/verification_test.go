@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
 
 const newVerification = "/console/sessions/new"
@@ -113,6 +114,7 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	for range 2 {
 		p.upload(t, "POST", add, uploadForm(t, map[string]string{"key": "k", "from": session, "reason": "forged <b>"})).want(t, 303)
 	}
+	testwait.For(t, "the entry sends the session back to review", func() bool { return settled().Text(t, "state") == "review" })
 	page := p.get(t, "/console/blocklist").want(t, 200).has(t, "=K-1 &lt;b&gt;", "by <bdi>"+p.name).page
 	if got := strings.Count(page, "forged &lt;b&gt;"); got != 1 {
 		t.Errorf("the form was sent twice, and there are %d entries", got)
@@ -133,7 +135,6 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	const export = "/console/sessions/export"
 	p.post(t, export, nil).want(t, 400)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "after": {"2026-02-01"}, "before": {"2026-01-01"}}).want(t, 400)
-	// The blocklist entry has sent the session back to review.
 	file := p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"review"}, "separator": {"semicolon"}}).want(t, 200).page
 	r := csv.NewReader(strings.NewReader(file))
 	r.Comma = ';'
