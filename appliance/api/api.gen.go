@@ -1766,7 +1766,10 @@ type CaptureStep string
 // Case defines model for Case.
 type Case struct {
 	// AssignedTo The user or client who is asked to take it
-	AssignedTo   *string    `json:"assigned_to,omitempty"`
+	AssignedTo *string `json:"assigned_to,omitempty"`
+
+	// ChipProof Likewise: how the chip proved that it is no copy
+	ChipProof    *string    `json:"chip_proof,omitempty"`
 	ClaimedBy    *string    `json:"claimed_by,omitempty"`
 	ClaimedUntil *time.Time `json:"claimed_until,omitempty"`
 	Desk         CaseDesk   `json:"desk"`

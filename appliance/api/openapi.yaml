@@ -9616,6 +9616,7 @@ components:
         origin: {type: string, description: "Says so if ongoing monitoring has found an alert of the case. Like `screening`, only from `GET /v1/cases/{case}`"}
         objections: {type: array, items: {$ref: "#/components/schemas/Objection"}, description: "What stands against an approval, besides the case's own checks and alerts. Only from `GET /v1/cases/{case}`, while the session is in review"}
         proof: {type: string, description: "As in the assurance of the rules' decision. Only if one case is asked for"}
+        chip_proof: {type: string, description: "Likewise: how the chip proved that it is no copy"}
         needs_compliance: {type: boolean, description: "Because of an objection, only compliance can approve"}
         earlier_holders: {type: array, items: {type: string}, description: "The sessions whose face or document an approval would take over. Say with `earlier_holder` what their holder was. Only from `GET /v1/cases/{case}`"}
         withdrawn_votes: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "Votes that their voters have withdrawn, oldest first, unless they are still hidden. `steps` leaves them out"}

@@ -2252,6 +2252,7 @@ type AddEvidence struct {
 	Evidence             *Evidence              `protobuf:"bytes,2,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	Repeated             bool                   `protobuf:"varint,3,opt,name=repeated,proto3" json:"repeated,omitempty"`                                                       // the request may have been made before: nothing else may be in the slot
 	MaxReauthentications uint32                 `protobuf:"varint,430,opt,name=max_reauthentications,json=maxReauthentications,proto3" json:"max_reauthentications,omitempty"` // as in Submit
+	CloneSuspected       bool                   `protobuf:"varint,560,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`                   // the evidence is a chip that gave a wrong proof
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -2312,6 +2313,13 @@ func (x *AddEvidence) GetMaxReauthentications() uint32 {
 		return x.MaxReauthentications
 	}
 	return 0
+}
+
+func (x *AddEvidence) GetCloneSuspected() bool {
+	if x != nil {
+		return x.CloneSuspected
+	}
+	return false
 }
 
 type BeginChipReading struct {
@@ -23717,12 +23725,13 @@ const file_command_proto_rawDesc = "" +
 	"\buntil_ns\x18\x02 \x01(\x03R\auntilNs\"{\n" +
 	"\rCreateSession\x124\n" +
 	"\asession\x18\x01 \x01(\v2\x1a.gatehouse.command.SessionR\asession\x124\n" +
-	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\"\xb2\x01\n" +
+	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\"\xdc\x01\n" +
 	"\vAddEvidence\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
 	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x1a\n" +
 	"\brepeated\x18\x03 \x01(\bR\brepeated\x124\n" +
-	"\x15max_reauthentications\x18\xae\x03 \x01(\rR\x14maxReauthentications\",\n" +
+	"\x15max_reauthentications\x18\xae\x03 \x01(\rR\x14maxReauthentications\x12(\n" +
+	"\x0fclone_suspected\x18\xb0\x04 \x01(\bR\x0ecloneSuspected\",\n" +
 	"\x10BeginChipReading\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\"\xbb\x01\n" +
 	"\x10AdvanceChallenge\x12\x18\n" +

@@ -44,6 +44,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Template.shown":               9,
 	"Template.means":               9,
 	"Session.chip_readings":        9,
+	"AddEvidence.clone_suspected":  9,
 	"Session.last_attempt":         9,
 	"Step.replayed":                9,
 	"ChangeTicket.decline":         9,

@@ -169,6 +169,7 @@ func (g *generator) upload(s *command.Session, slot string) {
 	if g.kind == state.SpecimenTenant {
 		p.Evidence.Specimen = oneOf(g, "approved", state.ReviewApproved, state.ReviewRejected)
 	}
+	p.CloneSuspected = slot == state.SlotChip && len(g.log)%2 == 0
 	g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
 }
 

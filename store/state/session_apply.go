@@ -202,6 +202,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
 	e.RetakeCounted = false
+	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	a.noteUploader(e)
 	a.noteSender(s)
 	reason := e.Refused

@@ -83,23 +83,38 @@ func (v *verification) authenticateChip(in Evidence) error {
 		return nil
 	}
 	defer v.clock.startStage("chip")()
-	issuer, err := v.v.testIssuer()
+	c, err := v.v.checkChip(in.Chip, in.Nonce)
 	if err != nil {
 		return err
 	}
+	if in.CloneSuspected && c.Clone != chip.CloneExcluded { // Otherwise a copy would pass by not answering again.
+		c.Clone = chip.CloneSuspected
+	}
+	v.chip = c
+	return nil
+}
+
+// SuspectsClone reports whether a chip's files come with a wrong proof.
+func (v *Verifier) SuspectsClone(files *chip.Files, nonce []byte) (bool, error) {
+	c, err := v.checkChip(files, nonce)
+	return err == nil && c.Clone == chip.CloneSuspected, err
+}
+
+func (v *Verifier) checkChip(files *chip.Files, nonce []byte) (*chipCheck, error) {
+	issuer, err := v.testIssuer()
+	if err != nil {
+		return nil, err
+	}
 	// The key of the test CSCA is public, so importing its certificate must not make it count.
 	isTest := func(c *chip.Certificate) bool { return c != nil && bytes.Equal(c.Raw, issuer.CSCA.Raw) }
-	anchors := v.v.trust.CSCAs
-	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); v.v.acceptSpecimens {
+	anchors := v.trust.CSCAs
+	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); v.acceptSpecimens {
 		anchors.CSCAs = append(anchors.CSCAs, issuer.CSCA)
 	}
-	r := chip.Verify(*in.Chip, anchors, in.Nonce)
-	if in.CloneSuspected && r.Clone != chip.CloneExcluded { // Otherwise a copy would pass by not answering again.
-		r.Clone = chip.CloneSuspected
-	}
-	v.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
-	v.chip.unanswered = len(in.Chip.Response) == 0 && in.Chip.Proof == ""
-	return nil
+	r := chip.Verify(*files, anchors, nonce)
+	c := &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
+	c.unanswered = len(files.Response) == 0 && files.Proof == ""
+	return c, nil
 }
 
 // signedMRZ returns the lines of an authentic chip's DG1, or nil.

@@ -51,6 +51,11 @@ func newConn(socket *websocket.Conn) *conn {
 	return c
 }
 
+// tooSlow lets the relay start again, because a phone's network may have stalled.
+func tooSlow(limit time.Duration) *chiprelay.Failure {
+	return &chiprelay.Failure{Reason: chiprelay.BadRelay, Detail: fmt.Sprintf("the answers did not come within %v", limit), Again: true}
+}
+
 func badRelay(format string, args ...any) *chiprelay.Failure {
 	return chiprelay.Fail(chiprelay.BadRelay, fmt.Sprintf(format, args...))
 }
@@ -131,7 +136,7 @@ func (c *conn) Exchange(ctx context.Context, commands [][]byte) (answers [][]byt
 
 func (c *conn) roundTrip(ctx context.Context, commands [][]byte) ([][]byte, error) {
 	limit := chiprelay.AnswerTimeout(len(commands))
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, badRelay("the answers did not come within %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, tooSlow(limit))
 	defer cancel()
 
 	step := chiprelay.Step{Type: chiprelay.TypeCommands, Progress: &c.progress}

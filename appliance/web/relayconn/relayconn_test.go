@@ -127,7 +127,8 @@ func TestStallingRelaysAreRefused(t *testing.T) {
 	for want, messages := range map[string][]string{"start did not come within 5s": nil, "the answers did not come within 10.1s": {start}} {
 		synctest.Test(t, func(t *testing.T) {
 			socket, _ := connect(t, exchanging(1))
-			assert.Equal(t, chiprelay.Fail(chiprelay.BadRelay, want), lastFailure(t, socket, messages...))
+			failure := &chiprelay.Failure{Reason: chiprelay.BadRelay, Detail: want, Again: len(messages) > 0}
+			assert.Equal(t, failure, lastFailure(t, socket, messages...))
 		})
 	}
 }

@@ -52,6 +52,9 @@ func (s *Server) getCase(r *request, id string) (*api.Case, error) {
 	addEarlierMatches(&out, earlier)
 	x, _ := s.Sessions.Get(r.ctx, r.who, one.Session) // A case can be shown without its decision.
 	out.Proof = proofOf(x)
+	if x != nil && x.Decision != nil {
+		out.ChipProof = opt.Of(x.Decision.Assurance.ChipProof)
+	}
 	if err := s.addObjections(r, &out, one); err != nil {
 		return nil, err
 	}

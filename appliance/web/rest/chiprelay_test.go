@@ -66,9 +66,10 @@ func TestWhatIsNoOriginalChip(t *testing.T) {
 		send   func(t *testing.T, home *appliancetest.Tenant, op *appliancetest.Client, id string)
 		reason string
 	}{
-		"a clone":                  {read(&appliancetest.Card{Files: europeanChip(t), Options: simulated.Options{Clone: true}}), "chip.copy"},
-		"another person's chip":    {read(&appliancetest.Card{Files: appliancetest.ChipShowing(t, "samples/biden.jpg")}), "chip.other_person"},
-		"the archive of a reading": {uploadAnotherReading, "chip.required"},
+		"a clone":                           {read(&appliancetest.Card{Files: europeanChip(t), Options: simulated.Options{Clone: true}}), "chip.copy"},
+		"a clone, and then its files alone": {hideClone, "chip.copy"},
+		"another person's chip":             {read(&appliancetest.Card{Files: appliancetest.ChipShowing(t, "samples/biden.jpg")}), "chip.other_person"},
+		"the archive of a reading":          {uploadAnotherReading, "chip.required"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home, op := newOperator(t)
@@ -86,6 +87,12 @@ func TestWhatIsNoOriginalChip(t *testing.T) {
 }
 
 // uploadAnotherReading uploads what a node has stored of a genuine reading in another session.
+func hideClone(t *testing.T, _ *appliancetest.Tenant, op *appliancetest.Client, id string) {
+	files := europeanChip(t)
+	require.NoError(t, op.ReadChip(t, id, &appliancetest.Card{Files: files, Options: simulated.Options{Clone: true}}, relay.Options{}))
+	op.PutChip(t, id, files).Want(t, 200)
+}
+
 func uploadAnotherReading(t *testing.T, home *appliancetest.Tenant, op *appliancetest.Client, id string) {
 	other := op.Create(t)
 	card := &appliancetest.Card{Files: europeanChip(t), Options: simulated.Options{CAN: "123456"}}

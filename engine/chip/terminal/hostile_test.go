@@ -129,6 +129,22 @@ func TestAReplayedReadingFails(t *testing.T) {
 }
 
 // The library takes an answer without data as protected, so it would believe this clone.
+func TestOneDamagedAnswerMakesNoChipASuspect(t *testing.T) {
+	for damaged, total := 0, 1; damaged < total; damaged++ {
+		genuine, n := must(simulated.New(filesOf("BAC and CA"), simulated.Options{})), 0
+		r, _ := read(t, func(command []byte) []byte {
+			answer := genuine.Transmit(command)
+			if n++; n-1 == damaged && len(answer) > 2 {
+				answer[len(answer)-3] ^= 1
+			}
+			return answer
+		}, 256)
+		if total = max(total, n); r.Clone == chip.CloneSuspected {
+			t.Errorf("with answer %d damaged, a genuine chip is suspected", damaged)
+		}
+	}
+}
+
 func TestChipAuthenticationNeedsAProtectedAnswer(t *testing.T) {
 	clone := must(simulated.New(filesOf("BAC and CA"), simulated.Options{Clone: true}))
 	r, err := read(t, func(command []byte) []byte {

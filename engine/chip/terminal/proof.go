@@ -62,15 +62,19 @@ const (
 func (s *session) authenticateChip(signed chip.SecurityInfos) (chip.Proof, error) {
 	forms, curve := chooseKey(signed)
 	var proof chip.Proof
+	wasDamaged := false
 	for _, infos := range forms {
 		for range tries(curve.Params().BitSize == 521, authenticationTries) {
 			rekeyed, err := s.agreeOnKeys(infos)
-			isRefused := isRefusal(err) || errors.Is(err, errClosed)
+			// A copy never protects its answer. If a later try succeeds, the damage was the link's.
+			isDamaged := rekeyed && errors.Is(err, errDamaged)
+			isRefused := isRefusal(err) || errors.Is(err, errClosed) || isDamaged
+			wasDamaged = wasDamaged || isDamaged
 			switch {
+			case rekeyed && err == nil && wasDamaged:
+				return "", errDamaged
 			case rekeyed && err == nil:
 				return chip.ChipAuthentication, nil
-			case rekeyed && errors.Is(err, errDamaged): // An honest chip with other keys says so; this one claims success.
-				return chip.ProofFailed, nil
 			case !isRefused:
 				return "", err
 			}

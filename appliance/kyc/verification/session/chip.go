@@ -31,6 +31,22 @@ func (s *Service) newNonce() ([]byte, error) {
 	return nonce, nil
 }
 
+// suspectsClone judges a chip's proof when it arrives, so that a copy cannot hide a wrong one behind a later reading without any.
+func (s *Service) suspectsClone(ctx context.Context, row *command.Session, files *chip.Files) (bool, error) {
+	if files == nil {
+		return false, nil
+	}
+	isFinalised, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.HasSafeDefaults(), nil })
+	if err != nil || !isFinalised {
+		return false, err
+	}
+	verifier, err := s.activeVerifier(ctx, row.Tenant)
+	if err != nil {
+		return false, err
+	}
+	return verifier.SuspectsClone(files, row.ChipNonce)
+}
+
 // ChipProblem converts an error of package chip to a problem for the caller.
 func ChipProblem(err error) error {
 	if err == nil {

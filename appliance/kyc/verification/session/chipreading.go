@@ -170,7 +170,7 @@ func explainReading(err error) error {
 	case errors.Is(err, terminal.ErrInterrupted):
 		return chiprelay.Fail(chiprelay.Interrupted, "the chip has stopped answering; hold the document still, and read it again")
 	case errors.Is(err, terminal.ErrRelay):
-		return chiprelay.Fail(chiprelay.BadRelay, fmt.Sprintf("%v; pass every answer on unchanged", err))
+		return &chiprelay.Failure{Reason: chiprelay.BadRelay, Detail: fmt.Sprintf("%v; pass every answer on unchanged", err), Again: true}
 	}
 	return chiprelay.Fail(chiprelay.Unsupported, fmt.Sprintf("%v; go on with pictures", err))
 }

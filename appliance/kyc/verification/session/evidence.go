@@ -189,6 +189,9 @@ func (s *Service) stage(ctx context.Context, c access.Caller, row *command.Sessi
 		s.precheck(ctx, c, row, e)
 	}
 	p := &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}
+	if p.CloneSuspected, err = s.suspectsClone(ctx, row, up.Chip); err != nil {
+		return nil, nil, err
+	}
 	if state.IsReauthentication(row) {
 		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
 			return nil, nil, err

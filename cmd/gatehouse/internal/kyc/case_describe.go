@@ -63,6 +63,7 @@ func describeCase(c *api.Case) string {
 	w.Optional("NOT JOINED", c.NotJoined)
 	w.Field("reasons", strings.Join(c.Reasons, ", "))
 	w.Optional("proof", c.Proof)
+	w.Optional("chip's proof", c.ChipProof)
 	w.Optional("origin", c.Origin)
 	w.Field("desk", string(c.Desk))
 	due := cli.FormatTime(c.DueAt)
