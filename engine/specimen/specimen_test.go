@@ -173,7 +173,9 @@ func TestDrawRefuses(t *testing.T) {
 		"no day":             func(o *specimen.Options) { o.Today = time.Time{} },
 		"real state":         func(o *specimen.Options) { o.Fields = with(func(f *mrz.Fields) { f.Issuer = "FRA" }) },
 		"other script":       func(o *specimen.Options) { o.Fields = with(func(f *mrz.Fields) { f.Surname = "李" }) },
-		"unprintable number": func(o *specimen.Options) { o.Fields = with(func(f *mrz.Fields) { f.Number = "012345678901234567890123" }) },
+		"unprintable number": func(o *specimen.Options) {
+			o.Fields = with(func(f *mrz.Fields) { f.Number = "012345678901234567890123" })
+		},
 	} {
 		o := options(t, mrz.TD3, 1)
 		change(&o)
