@@ -290,8 +290,10 @@ func (a *applier) applySettings(kind string, n uint64, alone *command.Actor) err
 	if err != nil {
 		return err
 	}
-	if err := a.logConnectorChanges(p); err != nil {
-		return err
+	if alone == nil || hasSafeDefaults(a) { // Earlier versions logged them only at an approval.
+		if err := a.logConnectorChanges(p); err != nil {
+			return err
+		}
 	}
 	if err := a.applyListExclusions(p.GetWithout(), alone); err != nil {
 		return err
