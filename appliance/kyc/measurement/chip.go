@@ -108,7 +108,8 @@ func (v *Verifier) checkChip(files *chip.Files, nonce []byte) (*chipCheck, error
 	// The key of the test CSCA is public, so importing its certificate must not make it count.
 	isTest := func(c *chip.Certificate) bool { return c != nil && bytes.Equal(c.Raw, issuer.CSCA.Raw) }
 	anchors := v.trust.CSCAs
-	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); v.acceptSpecimens {
+	anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest)
+	if v.acceptSpecimens {
 		anchors.CSCAs = append(anchors.CSCAs, issuer.CSCA)
 	}
 	r := chip.Verify(*files, anchors, nonce)

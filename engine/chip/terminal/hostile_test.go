@@ -139,7 +139,8 @@ func TestOneDamagedAnswerMakesNoChipASuspect(t *testing.T) {
 			}
 			return answer
 		}, 256)
-		if total = max(total, n); r.Clone == chip.CloneSuspected {
+		total = max(total, n)
+		if r.Clone == chip.CloneSuspected {
 			t.Errorf("with answer %d damaged, a genuine chip is suspected", damaged)
 		}
 	}
