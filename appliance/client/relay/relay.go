@@ -104,7 +104,7 @@ func (u *upgrader) RoundTrip(r *http.Request) (resp *http.Response, _ error) {
 
 // Serve relays one reading of a card that was just reset, and closes the connection. Errors: *chiprelay.Failure, ErrLost.
 func Serve(ctx context.Context, conn *websocket.Conn, card Card, o Options) error {
-	defer conn.CloseNow()
+	defer func() { _ = conn.CloseNow() }() // the result is known by then
 	if o.Progress == nil {
 		o.Progress = func(int) {}
 	}

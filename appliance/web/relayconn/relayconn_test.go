@@ -80,7 +80,7 @@ func lastFailure(t *testing.T, socket *websocket.Conn, messages ...string) *chip
 	t.Helper()
 	var writes sync.WaitGroup
 	defer writes.Wait()
-	defer socket.CloseNow()
+	defer func() { _ = socket.CloseNow() }() // the node may have closed it
 	for {
 		if len(messages) > 0 {
 			text := []byte(messages[0])
@@ -152,7 +152,7 @@ func TestEndlessPingsEndTheReading(t *testing.T) {
 	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return raw, nil }}
 	socket, _, err := websocket.Dial(t.Context(), node.URL, &websocket.DialOptions{HTTPClient: &http.Client{Transport: transport}})
 	require.NoError(t, err)
-	defer socket.CloseNow()
+	defer func() { _ = socket.CloseNow() }() // the node may have closed it
 
 	// An unasked pong needs no reply, so nothing slows this relay down.
 	pong := append([]byte{0x8a, 0x80 | 125, 0, 0, 0, 0}, make([]byte, 125)...)
