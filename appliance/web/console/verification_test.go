@@ -135,12 +135,13 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	const export = "/console/sessions/export"
 	p.post(t, export, nil).want(t, 400)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "after": {"2026-02-01"}, "before": {"2026-01-01"}}).want(t, 400)
-	file := p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"review"}, "separator": {"semicolon"}}).want(t, 200).page
+	// The session leaves its review in the background, now that the entry is gone, so no state is asked for.
+	file := p.post(t, export, url.Values{"purpose": {"audit"}, "separator": {"semicolon"}}).want(t, 200).page
 	r := csv.NewReader(strings.NewReader(file))
 	r.Comma = ';'
 	rows, err := r.ReadAll()
-	require.NoError(t, err, "the sessions in review are %q", rows)
-	// Other tests have sessions in review in this tenant, too.
+	require.NoError(t, err, "the sessions are %q", rows)
+	// Other tests have sessions in this tenant, too.
 	own := slices.IndexFunc(rows, func(row []string) bool { return row[0] == session })
 	require.Positive(t, own, "the row of %s among %q", session, rows)
 	assert.Equal(t, "'=K-1 <b>", rows[own][2], "the reference in %q", rows[own])
